@@ -438,7 +438,7 @@ static struct gr_redis_command *read_command(struct gr_redis *session)
         }
         session->commands += !session->caller.active;
         session->burst++;
-        if (cmd->arg_count > GR_REDIS_CALLS_MAX)
+        if (cmd->arg_count > GR_REDIS_CALLS_MAX || session->parser.at > GR_BATCH_BYTES)
             keep_words(session, cmd); // it may have more calls than are made at once
         else
             prepare(session, cmd);

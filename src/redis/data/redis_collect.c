@@ -2,7 +2,7 @@
 //
 //   redis_collect-1  A read or a pop is repeated while its result says that there is more. The steps are
 //       not a snapshot. If the key changes its type in between, the command ends with what it has.
-//   redis_collect-2  A write of more than GR_BATCH_ELEMENTS names is a transaction, which gets them in batches.
+//   redis_collect-2  A write of more than GR_BATCH_ELEMENTS names or GR_BATCH_BYTES is a transaction, which gets them in batches.
 //       Each batch says how many names follow, so that a size limit applies before the first commit.
 //   redis_collect-3  If a later batch or a later step of a pop is refused, its transaction fails.
 //   redis_collect-4  A whole key is sorted by name as its steps arrive, because one sort at the end would
@@ -219,10 +219,20 @@ bool gr_redis_defers(struct gr_redis_command *cmd)
     return true;
 }
 
+// One request with all these values might never fit into memory_max.
+static bool has_large_values(const struct gr_redis_command *cmd)
+{
+    size_t bytes = 0;
+    for (uint32_t i = 0; cmd->kept && cmd->ask.values != NULL && i < cmd->ask.scope.count; i++)
+        bytes += cmd->ask.values[i].size;
+    return bytes > GR_BATCH_BYTES;
+}
+
 void gr_redis_split(struct gr_redis_command *cmd)
 {
     cmd->state = NULL;
-    if (cmd->ask.scope.count <= GR_REDIS_CALLS_MAX && !(cmd->ask.options & GR_COUNT_CHANGED))
+    if (cmd->ask.scope.count <= GR_REDIS_CALLS_MAX && !(cmd->ask.options & GR_COUNT_CHANGED) &&
+        !has_large_values(cmd))
         return;
     gr_assert(cmd->kept);
     struct gr_request *rest =
