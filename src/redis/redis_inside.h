@@ -655,6 +655,8 @@ void gr_redis_stats_deinit(struct gr_redis_stats *stats);
 void gr_redis_count_unsupported(struct gr_redis *session, const struct gr_redis_command *cmd);
 // Likewise if that channel or pattern is one of keyspace notifications.
 void gr_redis_count_subscription(struct gr_redis *session, struct gr_bytes name);
+// Counts the script if it begins with a shebang line.
+void gr_redis_count_refused_script(struct gr_redis *session, struct gr_bytes source);
 
 // The result is the reason for the error reply to the current call.
 void gr_redis_call_failed(struct gr_redis *session, const struct gr_result *result);

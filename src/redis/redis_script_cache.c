@@ -44,12 +44,14 @@ static bool is_evalsha(const struct gr_redis_command *cmd)
 }
 
 // False: failed.
-static bool load(const struct gr_redis_scripts *scripts, struct gr_redis_command *cmd,
-    struct gr_bytes source, char *ret_name)
+static bool load(struct gr_redis *session, const struct gr_redis_scripts *scripts,
+    struct gr_redis_command *cmd, struct gr_bytes source, char *ret_name)
 {
     char why[GR_SCRIPT_WHY_BYTES];
-    if (!scripts->load(scripts->host, source, ret_name, why))
+    if (!scripts->load(scripts->host, source, ret_name, why)) {
+        gr_redis_count_refused_script(session, source);
         gr_redis_fail_foreign(cmd, gr_bytes_text(why));
+    }
     return !cmd->failed;
 }
 
@@ -58,7 +60,7 @@ GR_REDIS_RUN(script_load)
     const struct gr_redis_scripts *scripts = scripts_of(session, cmd);
     char name[GR_SCRIPT_NAME_BYTES + 1];
     struct gr_resp resp = gr_redis_reply(session, cmd);
-    if (scripts != NULL && load(scripts, cmd, cmd->arg[2], name))
+    if (scripts != NULL && load(session, scripts, cmd, cmd->arg[2], name))
         gr_resp_text(&resp, name);
 }
 
@@ -132,7 +134,7 @@ bool gr_redis_script_find(struct gr_redis *session, struct gr_redis_command *cmd
     if (scripts == NULL)
         return false;
     if (!is_evalsha(cmd))
-        return load(scripts, cmd, cmd->arg[1], ret_name);
+        return load(session, scripts, cmd, cmd->arg[1], ret_name);
     if (!is_known(scripts, cmd->arg[1], ret_name))
         gr_redis_fail(cmd, "NOSCRIPT No matching script. Please use EVAL.");
     return !cmd->failed;

@@ -16,7 +16,7 @@
 
 #include "redis/redis_inside.h"
 
-static const char notifications[] = "keyspace-notifications";
+static const char notifications[] = "keyspace-notifications", shebang[] = "script-shebang";
 
 // Appends the word in lower case. False: it is not the name of a command (redis_unsupported-2).
 static bool append_word(char *name, struct gr_bytes word)
@@ -70,6 +70,7 @@ static bool count_name(struct gr_redis *session, const char *name)
         }
     }
     const char *reason = name == notifications ? "the subscription is accepted, but gets no events"
+                         : name == shebang     ? "remove the first line of the script"
                          : strcmp(name, "cluster") == 0 ? gr_redis_cluster_refusal
                                                         : gr_redis_refusal(gr_bytes_text(name));
     if (reason == NULL && all->unknown_count == GR_REDIS_UNKNOWN_NAMES_MAX) // redis_unsupported-1
@@ -80,11 +81,22 @@ static bool count_name(struct gr_redis *session, const char *name)
     added->count = 1;
     snprintf(added->name, sizeof added->name, "%s", name);
     if (reason != NULL)
-        warn(session, name == notifications ? "the unsupported feature" : "the unsupported command",
+        warn(session,
+            name == notifications || name == shebang ? "the unsupported feature"
+                                                     : "the unsupported command",
             name, reason);
     else
         warn(session, "the unknown command", name, "Redis 7.0 has no such command");
     return true;
+}
+
+// redis_unsupported-4. StackExchange.Redis tries the last two.
+static bool is_only_tried(const struct gr_redis_command *cmd, const char *name)
+{
+    struct gr_bytes sub = cmd->arg_count == 2 ? cmd->arg[1] : gr_bytes(NULL, 0);
+    return strcmp(name, "client|maint_notifications") == 0 ||
+           (strcmp(name, "sentinel") == 0 && gr_redis_is(sub, "masters")) ||
+           (strcmp(name, "cluster") == 0 && gr_redis_is(sub, "nodes"));
 }
 
 void gr_redis_count_unsupported(struct gr_redis *session, const struct gr_redis_command *cmd)
@@ -93,7 +105,7 @@ void gr_redis_count_unsupported(struct gr_redis *session, const struct gr_redis_
     char name[GR_REDIS_UNSUPPORTED_NAME_BYTES];
     bool is_stranger = gr_redis_is_stranger(session); // redis_unsupported-3
     bool has_name = read_name(cmd, name);
-    if (has_name && strcmp(name, "client|maint_notifications") == 0) // redis_unsupported-4
+    if (has_name && is_only_tried(cmd, name))
         return;
     if (!is_stranger && has_name && count_name(session, name))
         return;
@@ -111,4 +123,10 @@ void gr_redis_count_subscription(struct gr_redis *session, struct gr_bytes name)
     if (gr_text_begins(name, "__keyspace") || gr_text_begins(name, "__keyevent") ||
         gr_text_begins(name, "__key*"))
         (void)count_name(session, notifications);
+}
+
+void gr_redis_count_refused_script(struct gr_redis *session, struct gr_bytes source)
+{
+    if (gr_text_begins(source, "#!"))
+        (void)count_name(session, shebang);
 }
