@@ -7,6 +7,8 @@
 //   bucket-2  A quorum or a TTL of the request takes precedence over that of its bucket.
 //   bucket-3  A quorum never exceeds the replication factor, which may have been lowered since.
 //   bucket-4  A property that this release does not know is skipped.
+//   bucket-5  Riak's clients expect to read the quorum "one" as that word. The spelling is stored like an
+//       unknown property, so earlier releases skip it.
 //
 // Owns: the entries of a table. Limits: GR_BUCKETS_MAX.
 #include "api/bucket.h"
@@ -15,7 +17,8 @@
 #include "base/hash.h"
 #include "wire/resp.h"
 
-enum { FORMAT = 1 };
+enum { FORMAT = 1, PROP_ONES = 255 };
+_Static_assert(GR_PROP_COUNT <= 16, "struct gr_props has 16 bits for them");
 #define TTL_S_MAX UINT32_C(3153600000) // 100 years
 
 static const char *const names[GR_PROP_COUNT] = {"r", "w", "rw", "pr", "pw", "dw", "allow_mult",
@@ -89,6 +92,8 @@ const char *gr_prop_read(struct gr_props *props, enum gr_prop prop, struct gr_by
     else
         return "a number from 1 to the replication factor, or one, quorum, all, local, each or "
                "default";
+    props->ones &= (uint16_t) ~(1U << prop);
+    props->ones |= (uint16_t)((unsigned)gr_text_is(text, "one") << prop);
     return NULL;
 }
 
@@ -176,6 +181,10 @@ void gr_bucket_encode(struct gr_writer *out, struct gr_bytes name, const struct 
             gr_write_varint(out, props->value[prop]);
         }
     }
+    if (props->ones != 0) {
+        gr_write_u8(out, PROP_ONES);
+        gr_write_varint(out, props->ones);
+    }
 }
 
 // A value that cannot be decoded sets no property.
@@ -188,6 +197,8 @@ static struct gr_props decode(uint64_t id, struct gr_bytes value)
     while (good && gr_reader_left(&in) > 0) {
         enum gr_prop prop = gr_read_u8(&in);
         uint64_t number = gr_read_varint(&in);
+        if ((unsigned)prop == PROP_ONES)
+            props.ones = (uint16_t)number;
         if (prop >= GR_PROP_COUNT) // bucket-4
             continue;
         good = number <= UINT32_MAX && fits(prop, (int64_t)number, GR_REPLICAS_MAX);

@@ -38,7 +38,8 @@ enum gr_prop {
 
 // Zeroed, no property is set.
 struct gr_props {
-    uint32_t set; // a bit for each enum gr_prop
+    uint16_t set;  // a bit for each enum gr_prop
+    uint16_t ones; // likewise: the quorum was given as the word "one" (bucket-5)
     uint32_t value[GR_PROP_COUNT];
 };
 
@@ -55,7 +56,7 @@ static inline uint32_t gr_props_get(
 
 static inline void gr_props_put(struct gr_props *props, enum gr_prop prop, uint32_t value)
 {
-    props->set |= 1u << prop;
+    props->set |= (uint16_t)(1U << prop);
     props->value[prop] = value;
 }
 

@@ -44,10 +44,30 @@ static const struct foreign {
     {"repl", NULL, "every bucket is replicated to all sites of the cluster"},
 };
 
+// bucket-5. The result is in `arena`.
+static struct gr_reply with_words(
+    const struct gr_http *http, const struct gr_reply *reply, struct gr_arena *arena)
+{
+    const struct gr_props *props = gr_buckets_find(http->host.buckets, http->request.bucket);
+    struct gr_reply *value = gr_arena_array(arena, struct gr_reply, reply->count), map = *reply;
+    for (uint32_t i = 0; i < reply->count; i++) {
+        value[i] = reply->value[i];
+        if (i % 2 == 1 && value[i].integer == 1 &&
+            props->ones >> gr_prop_find(value[i - 1].text) & 1)
+            value[i] = (struct gr_reply){.type = GR_REPLY_BULK, .text = gr_bytes_text("one")};
+    }
+    map.value = value;
+    return map;
+}
+
 static void on_props(struct gr_http *http, const struct gr_reply *reply)
 {
+    struct gr_arena arena = {0};
+    struct gr_reply shown =
+        http->host.node(http->host.host).is_riak ? with_words(http, reply, &arena) : *reply;
     gr_text_add(&http->text, "{\"props\": ");
-    gr_json_write_reply(&http->text, reply);
+    gr_json_write_reply(&http->text, &shown);
+    gr_arena_deinit(&arena);
     http->text.size--; // the closing brace
     for (size_t i = 0; i < GR_COUNT(foreign); i++)
         if (foreign[i].shown != NULL)

@@ -32,6 +32,9 @@ def riak_dialect(cases: Cases, demo: Demo) -> None:
     cases.eventually(lambda: web.put("/v1/settings/http_dialect", {"value": "riak"}).status < 300
                      and web.get("/stats").json().get("riak_kv_version") == "2.2.3",
                      "with http_dialect = riak, a node reports a version of Riak")
+    cases.equal(web.put("/buckets/quorums/props", {"props": {"w": 1, "rw": "one"}}).status, 204, "quorums are set")
+    cases.equal([web.get("/buckets/quorums/props").json()["props"][name] for name in ("w", "rw")], [1, "one"],
+                "a quorum is returned as it was spelled")
     names = ["a b", "{zürich}", "東京", "\U0001f600\U0010ffff"]
     cases.equal([web.put(f"{keys}/{quote_plus(name)}?w=all", "new").status for name in names], [204] * 4,
                 "keys with spaces, braces and non-ASCII characters are written")
@@ -53,6 +56,7 @@ def riak_dialect(cases: Cases, demo: Demo) -> None:
     cases.equal((stream.status, stream.text), (200, '{"error":"timeout"}'), "a stream reports a timeout in its body")
     cases.eventually(lambda: web.put("/v1/settings/http_dialect", {"value": "gramme"}).status < 300
                      and web.get(f"{keys}/a+b").text == "old", "the default dialect keeps a plus sign")
+    cases.equal(web.get("/buckets/quorums/props").json()["props"]["rw"], 1, "it returns the quorum one as a number")
 
 
 PARTS = (riak_3_properties, riak_dialect)
