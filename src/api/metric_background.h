@@ -61,6 +61,8 @@ static const struct gr_metric entropy[] = {
 static const struct gr_metric backlogs[] = {
     GAUGE("gramme_expiry_lag_seconds", "gramme_expiry_lag_seconds", S, expiry_lag_s,
         "How long the removal of the oldest expired key is overdue. Up to about 180 is normal."),
+    COUNTER("expired_keys", NULL, NONE, node.expired,
+        "The same as `gramme_expired_keys_total`, under the name that Redis tools read."),
     COUNTER("gramme_expired_keys_total", "gramme_expired_keys_total", NONE, node.expired,
         "Expired keys whose deletion this node has issued for all replicas."),
     GAUGE("partitions_unstripped", "gramme_partitions_unstripped", NONE, backlogs.left[GR_BACKLOG_CONTEXTS],

@@ -154,6 +154,8 @@ static const struct gr_metric stats[] = {
         "Client connections accepted."),
     COUNTER("total_commands_processed", "gramme_commands_total", NONE, commands_total,
         "Commands received from Redis clients."),
+    GAUGE("instantaneous_ops_per_sec", NULL, NONE, commands_per_s,
+        "Commands received from Redis clients in the last second."),
     COUNTER("total_net_input_bytes", "gramme_network_received_bytes_total", BYTES, bytes_in_total,
         "Data received, from clients and from other nodes."),
     COUNTER("total_net_output_bytes", "gramme_network_sent_bytes_total", BYTES, bytes_out_total,

@@ -151,7 +151,8 @@ struct gr_metrics {
     const char *secret_awaits; // a member that is not linked by the newer one, or NULL
     uint16_t http_port;        // 0: it has no HTTP listener
     uint16_t cluster_port;     // likewise for Redis Cluster clients
-    uint64_t request_load;     // per second, over the last minute
+    uint64_t commands_per_s;
+    uint64_t request_load; // per second, over the last minute
     const struct gr_histogram *syncs;
 
     // Derived by the command session.

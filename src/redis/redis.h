@@ -34,7 +34,8 @@
 struct gr_redis;
 
 // The version that Redis clients are told; they choose features by it.
-#define GR_REDIS_VERSION "7.0.0"
+#define GR_REDIS_VERSION        "7.0.0"
+#define GR_REDIS_VERSION_NUMBER 0x070000
 
 enum {
     GR_REDIS_WINDOW = 128,            // commands of one connection under way at once

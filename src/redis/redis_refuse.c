@@ -51,7 +51,7 @@ const struct gr_redis_group gr_redis_refused[] = {
     {"databases are spread over all nodes and cannot be swapped atomically; have clients "
      "SELECT the other database",
         " swapdb "},
-    {"key accesses are not tracked and keys are never evicted; set a TTL with EXPIRE",
+    {"key accesses are not tracked and keys are never evicted; set a TTL with EXPIRE. `gramme top` lists the hot keys",
         " object|idletime object|freq "},
     {"a node does not pause or unblock its clients; use CLIENT KILL, or stop the client",
         " client|pause client|unpause client|unblock client|no-evict "},

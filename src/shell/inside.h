@@ -458,6 +458,7 @@ struct gr_clients {
     // For the metrics (face.c).
     struct gr_pace load;
     uint64_t load_seen;
+    uint64_t commands_seen, commands_per_s; // of the last look, which runs once per second
     struct gr_histogram syncs;
 };
 

@@ -176,6 +176,9 @@ void gr_face_look(struct gr_server *server)
     gr_pace_add(&clients->load, now(server), 0,
         load - (load >= clients->load_seen ? clients->load_seen : 0));
     clients->load_seen = load;
+    uint64_t commands = gr_clients_commands(server);
+    clients->commands_per_s = commands - GR_MIN(commands, clients->commands_seen);
+    clients->commands_seen = commands;
     struct gr_backlog_sample sample = {.at = now(server)};
     if (server->node != NULL)
         sample = gr_repair_look_backlogs(server->node, sample.at);
@@ -276,6 +279,7 @@ static void info(void *host, struct gr_metrics *ret_info)
         .bytes_out_total = server->pool.bytes_out,
         .memory_bytes = resident_bytes(),
         .request_load = request_load(host),
+        .commands_per_s = server->clients.commands_per_s,
         .syncs = syncs(host),
         .hint_bytes_max = (uint64_t)gr_config_number(server->config, GR_SETTING_HINT_BYTES_MAX),
         .set_aside = aside ? done->aside : NULL,

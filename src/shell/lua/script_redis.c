@@ -257,7 +257,7 @@ void gr_box_redis(lua_State *lua)
         int value;
     } constants[] = {{"LOG_DEBUG", 0}, {"LOG_VERBOSE", 1}, {"LOG_NOTICE", 2}, {"LOG_WARNING", 3},
         {"REPL_NONE", 0}, {"REPL_AOF", 1}, {"REPL_SLAVE", 2}, {"REPL_REPLICA", 2},
-        {"REPL_ALL", REPL_ALL}};
+        {"REPL_ALL", REPL_ALL}, {"REDIS_VERSION_NUM", GR_REDIS_VERSION_NUMBER}};
     luaL_register(lua, "redis", functions);
     for (size_t i = 0; i < GR_COUNT(constants); i++) {
         lua_pushinteger(lua, constants[i].value);
