@@ -99,13 +99,28 @@ const char *gr_table_backlog(
 
 // ---- JSON ----------------------------------------------------------------------------------
 
+// The size of a C1 control or a bidirectional control at the start of valid UTF-8, or 0.
+static size_t control_size(const uint8_t *at)
+{
+    if ((at[0] == 0xc2 && at[1] < 0xa0) || (at[0] == 0xd8 && at[1] == 0x9c))
+        return 2;
+    if (at[0] != 0xe2)
+        return 0;
+    unsigned code = 0x2000U | (at[1] & 0x3fU) << 6 | (at[2] & 0x3fU);
+    bool is_control = code == 0x200e || code == 0x200f || (code >= 0x2028 && code <= 0x202e) ||
+                      (code >= 0x2066 && code <= 0x2069);
+    return is_control ? 3 : 0;
+}
+
 const char *gr_text_shown(struct gr_arena *arena, struct gr_bytes bytes)
 {
     bool text = gr_text_is_utf8(bytes);
     char *shown = gr_arena_take_zero(arena, 4 * bytes.size + 1), *at = shown;
-    for (size_t i = 0; i < bytes.size; i++) {
+    for (size_t i = 0, control_end = 0; i < bytes.size; i++) {
         uint8_t byte = bytes.data[i];
-        if (byte < ' ' || byte == 0x7f || (byte > 0x7f && !text))
+        if (text && i >= control_end)
+            control_end = i + control_size(bytes.data + i);
+        if (byte < ' ' || byte == 0x7f || (byte > 0x7f && !text) || i < control_end)
             at += snprintf(at, 5, "\\x%02x", byte);
         else
             *at++ = (char)byte;
