@@ -44,7 +44,8 @@ const struct gr_verb gr_verbs[] = {
         2, gr_verb_demo},
     {"server", "Run a node", "[--config FILE] [--KEY VALUE]...",
         "Runs one node in the foreground until it receives SIGTERM. SIGHUP reloads the\n"
-        "TLS certificates and the cluster secrets.\n"
+        "TLS certificates, the cluster secrets and some settings of the configuration\n"
+        "file.\n"
         "\n"
         "Settings come from the configuration file (`--config`), from environment\n"
         "variables (`GRAMME_KEY`) and from flags (`--key`). Flags override variables, and\n"

@@ -360,6 +360,13 @@ static void time_write(struct gr_node *node, struct gr_stopwatch *watch, uint64_
         gr_stopwatch_stop(node, watch);
 }
 
+static void note_stored(struct gr_node *node, uint64_t number)
+{
+    gr_assert(number <= node->writes);
+    node->stored = node->now;
+    time_write(node, &node->health.apply, number);
+}
+
 static void on_read_done(struct gr_node *node, const struct gr_event *event)
 {
     node->stored = node->now;
@@ -387,15 +394,11 @@ static void take(struct gr_node *node, const struct gr_event *event)
         on_scan_done(node, event);
         break;
     case GR_EVENT_APPLIED:
-        gr_assert(event->number <= node->writes);
-        node->stored = node->now;
-        time_write(node, &node->health.apply, event->number);
+        note_stored(node, event->number);
         gr_replica_on_applied(node, event->number);
         break;
     case GR_EVENT_SYNCED:
-        gr_assert(event->number <= node->writes);
-        node->stored = node->now;
-        time_write(node, &node->health.apply, event->number);
+        note_stored(node, event->number);
         time_write(node, &node->health.sync, event->number);
         gr_replica_on_synced(node, event->number);
         gr_tidy(node);
@@ -420,6 +423,9 @@ static void take(struct gr_node *node, const struct gr_event *event)
         break;
     case GR_EVENT_AGREED:
         gr_adopt_agreed(node, event);
+        break;
+    case GR_EVENT_TIMEOUTS:
+        gr_adopt_timeouts(node, event->timeouts);
         break;
     case GR_EVENT_SPOKEN:
         gr_adopt_spoken(node, event->spoken);

@@ -154,6 +154,12 @@ enum gr_event_type {
     GR_EVENT_SERVICE, // the node's `service` has changed
     GR_EVENT_SPACE,   // the disk is below its reserve (`status` GR_ERR_NO_SPACE), or not any more
     GR_EVENT_DETECTOR, // the failure detector reports `peer` as down, or as `up`
+    GR_EVENT_TIMEOUTS, // the operator has changed this node's `timeouts`
+};
+
+// The settings of a node that can change while it runs.
+struct gr_timeouts {
+    struct gr_span read, write, failover, queue_wait_max, background_target;
 };
 
 // Borrowed for the duration of the step.
@@ -182,9 +188,12 @@ struct gr_event {
     uint32_t value_max, siblings_max; // AGREED: with durability, all of them
     uint8_t spoken;                   // SPOKEN: no less than before
     enum gr_service service;          // SERVICE
-    const struct gr_word *word;       // WORD
-    struct gr_actor actor;            // CALLED: numbered above that, and durable
-    uint64_t ticket;                  // READ_DONE, SCAN_DONE
+    union {
+        const struct gr_word *word;         // WORD
+        const struct gr_timeouts *timeouts; // TIMEOUTS
+    };
+    struct gr_actor actor;   // CALLED: numbered above that, and durable
+    uint64_t ticket;         // READ_DONE, SCAN_DONE
     enum gr_err status;      // READ_DONE (GR_OK, GR_ERR_NOT_FOUND, GR_ERR_CORRUPT, GR_ERR_IO),
                              // SCAN_DONE, STORE, SPACE
     struct gr_record record; // READ_DONE: as stored

@@ -550,10 +550,29 @@ void gr_space_begin(struct gr_server *server);
 // In each round of a turn, outside a step.
 void gr_space_check(struct gr_server *server);
 
+// ---- restored.c ------------------------------------------------------------------------------
+
+struct gr_restored_store {
+    bool was_in_sync; // at some time since the process started
+    bool may_change;  // the store was known to be a copy then
+    bool is_due;      // the next run begins with a new ID
+};
+
+// Once a second. True: the store is to be reopened.
+bool gr_restored_look(struct gr_server *server);
+// Between two runs. It does nothing unless a new ID is due.
+void gr_restored_change_id(struct gr_server *server);
+
+// ---- reload.c --------------------------------------------------------------------------------
+
+// SIGHUP. Logs the outcome.
+void gr_reload_settings(struct gr_server *server);
+
 // ---- the server ------------------------------------------------------------------------------
 
 struct gr_server {
-    const struct gr_config *config;
+    struct gr_config *config;
+    struct gr_config *loaded; // reload-2
     const char *commit;
     struct gr_cluster cluster; // the file
     struct gr_datadir datadir;
@@ -581,10 +600,12 @@ struct gr_server {
     bool run_ending;      // the store has failed, and `run` is set
     bool run_said;        // that a new run cannot begin was logged
     enum gr_err run_why;  // why there is no run, or none that takes writes; GR_OK
-    uint64_t outrun;      // a run of this store that peers know and that is not in it; 0: none
-    bool waiting;         // there is no run before it is told of a ring
-    bool serving;         // requests are taken: see gr_server_look
-    bool announced;       // the line "ready" was printed
+    uint64_t learning_ms; // since when the node is told what the others hold
+    struct gr_restored_store restored;
+    uint64_t outrun; // a run of this store that peers know and that is not in it; 0: none
+    bool waiting;    // there is no run before it is told of a ring
+    bool serving;    // requests are taken: see gr_server_look
+    bool announced;  // the line "ready" was printed
 
     // Between two runs, on a thread: see salvage.h.
     uv_work_t salvage;

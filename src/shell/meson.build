@@ -81,6 +81,7 @@ gr_shell_sources = files(
     'storage/writes.c',
     'listeners.c',
     'prepare.c',
+    'reload.c',
     'server.c',
     'shutdown.c',
     'space.c',

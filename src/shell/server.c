@@ -19,7 +19,7 @@
 //      run again, under a new actor; while that fails it is tried every second
 //
 //      SIGINT, SIGTERM: no new clients; what is under way is answered, for STOP_MS at most; the node
-//      drains, for DRAIN_MS at most; synced; closed. A second signal: closed at once. SIGHUP: certificates are loaded anew.
+//      drains, for DRAIN_MS at most; synced; closed. A second signal: closed at once. SIGHUP: certificates and settings are reloaded.
 //
 //   server-1  A node is stepped only with the store and the actor of its own run: a store that has
 //       failed is never written to again by the node that saw it fail.
@@ -477,6 +477,7 @@ static void on_signal(uv_signal_t *handle, int number)
     if (number == SIGHUP) {
         gr_links_on_secrets(server, gr_secrets_reload(server));
         gr_guard_reload(server);
+        gr_reload_settings(server);
         return;
     }
     if (server->stopping) {
@@ -629,12 +630,15 @@ int gr_server_run(struct gr_config *config, const char *commit)
         gr_config_text(config, GR_SETTING_NAME));
     gr_log_level(gr_log_level_named(gr_config_text(config, GR_SETTING_LOG_LEVEL)));
     gr_crash_install(commit);
+    static struct gr_config loaded;
+    loaded = *config;
     int code = gr_prepare_settings(config);
     if (code != GR_SERVER_OK)
         return code;
     struct gr_server *server = gr_hook_memory(NULL, sizeof(*server));
     memset(server, 0, sizeof(*server));
     server->config = config;
+    server->loaded = &loaded;
     server->commit = commit;
     server->datadir.lock = -1;
     code = gr_prepare_cluster(server);

@@ -121,6 +121,18 @@ void gr_adopt_agreed(struct gr_node *node, const struct gr_event *event)
         raise_puts(node);
 }
 
+// A deadline that has been set stays as it is.
+void gr_adopt_timeouts(struct gr_node *node, const struct gr_timeouts *timeouts)
+{
+    gr_assert(timeouts->read.ns > 0 && timeouts->write.ns > 0 && timeouts->failover.ns > 0);
+    gr_assert(timeouts->background_target.ns > 0);
+    node->config.read_timeout = timeouts->read;
+    node->config.write_timeout = timeouts->write;
+    node->config.failover_timeout = timeouts->failover;
+    node->config.queue_wait_max = timeouts->queue_wait_max;
+    node->config.background.target = node->throttle.config.target = timeouts->background_target;
+}
+
 void gr_adopt_spoken(struct gr_node *node, uint8_t spoken)
 {
     gr_assert(spoken >= node->config.spoken);

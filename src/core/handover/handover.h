@@ -10,6 +10,7 @@
 void gr_adopt_ring(struct gr_node *node, const struct gr_ring *ring);
 // An AGREED event.
 void gr_adopt_agreed(struct gr_node *node, const struct gr_event *event);
+void gr_adopt_timeouts(struct gr_node *node, const struct gr_timeouts *timeouts);
 void gr_adopt_spoken(struct gr_node *node, uint8_t spoken);
 // Room for what is kept by member.
 void gr_adopt_members(struct gr_node *node, uint16_t count);

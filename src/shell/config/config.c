@@ -510,10 +510,20 @@ enum gr_err gr_config_read_flags(
     return read_flags(config, argc, argv, &file, ret_why, why_size);
 }
 
+bool gr_setting_reloads(enum gr_setting setting)
+{
+    return setting == GR_SETTING_LOG_LEVEL || setting == GR_SETTING_READ_TIMEOUT ||
+           setting == GR_SETTING_WRITE_TIMEOUT || setting == GR_SETTING_FAILOVER_TIMEOUT ||
+           setting == GR_SETTING_HTTP_TIMEOUT || setting == GR_SETTING_QUEUE_WAIT_MAX ||
+           setting == GR_SETTING_BACKGROUND_TARGET;
+}
+
 enum gr_err gr_config_load(struct gr_config *config, int argc, char *const *argv,
     char *const *environment, char *ret_why, size_t why_size)
 {
     gr_config_init(config);
+    config->argc = argc;
+    config->argv = argv;
     const char *file = NULL;
     static const char variable[] = "GRAMME_CONFIG=";
     for (char *const *at = environment; *at != NULL; at++)

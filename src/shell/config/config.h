@@ -149,10 +149,14 @@ struct gr_config {
     char file[GR_CONFIG_TEXT_MAX]; // the last file that was read, or ""
     char strange[GR_WHY_BYTES];    // variables GRAMME_... that are no settings, or ""
     char raised[GR_WHY_BYTES];     // one sentence if frame_version was too low, or ""
+    int argc;                      // with argv: the flags of gr_config_load, borrowed
+    char *const *argv;
     struct gr_config_value value[GR_SETTING_COUNT];
 };
 
 const struct gr_setting_info *gr_setting_info(enum gr_setting setting);
+// True: SIGHUP applies a change of the setting.
+bool gr_setting_reloads(enum gr_setting setting);
 // Describes the values that a setting accepts, such as "an integer from 1 to 1000".
 void gr_config_allowed(const struct gr_setting_info *info, char *ret, size_t size);
 // Formats a COUNT, SIZE or SPAN in the largest unit that divides it, such as "64mb".

@@ -13,8 +13,8 @@ static const struct {
     const char *title, *intro;
 } scopes[GR_CONFIG_SCOPE_COUNT] = {
     [GR_CONFIG_SCOPE_NODE] = {"Node settings",
-        "Node settings apply to one node and are read at startup, so a change requires a "
-        "restart. They come from three sources. Each source overrides those before it:\n\n"
+        "Node settings apply to one node and are read at startup. Most changes require a "
+        "restart; SIGHUP [reloads some](../installation.md#reloading-settings). They come from three sources. Each source overrides those before it:\n\n"
         "- The configuration file that `--config` or `GRAMME_CONFIG` names. There is no "
         "default file. Example: `read_timeout = 1s`.\n"
         "- Environment variables: `GRAMME_` followed by the name in upper case. Example: "
