@@ -187,6 +187,13 @@ static inline bool host_awaited(void *arg, uint16_t member)
     return !host_peer_up(arg, member);
 }
 
+static inline bool host_has_left(void *host, uint16_t member)
+{
+    (void)host;
+    (void)member;
+    return false;
+}
+
 static inline enum gr_status host_status(void *arg, uint16_t member)
 {
     return host_peer_up(arg, member) ? GR_STATUS_ALIVE : GR_STATUS_DOWN;
@@ -401,6 +408,7 @@ static inline struct gr_redis *host_connect(struct host *host, const struct gr_r
         .frame_version = host_frame_version,
         .awaited = host_awaited,
         .status = host_status,
+        .has_left = host_has_left,
         .clock_ahead = host_clock_ahead,
         .owed = host_debt,
         .token_key = host_token,

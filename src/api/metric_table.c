@@ -377,6 +377,9 @@ static const struct gr_metric member[] = {
         "itself, it is `gramme_frame_version`."),
     GAUGE("clock_ahead_ms", NULL, MS, clock_ahead_ms,
         "The member's clock minus cluster time. Absent if it is not known.", WHEN(has_clock)),
+    GAUGE("left", "gramme_member_left", FLAG, has_left,
+        "1 if the member is down, is not in the ring and holds no partition. It has been "
+        "decommissioned, or has never been added. Absent otherwise.", WHEN(has_left)),
 };
 #undef BASE
 

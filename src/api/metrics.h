@@ -67,7 +67,7 @@ struct gr_metric_lines {
 struct gr_member_line {
     struct gr_metric_line line;
     const char *name, *address, *host, *state, *status;
-    bool up, has_clock, has_slow_disk, has_slow_link, has_broken_link;
+    bool up, has_clock, has_slow_disk, has_slow_link, has_broken_link, has_left;
     uint8_t frames;
     int64_t clock_ahead_ms;
 };

@@ -69,6 +69,7 @@ bool gr_info_member(struct gr_bytes info, int index, struct gr_status_member *re
     copy_part(line, "address", ret->address, sizeof ret->address);
     copy_part(line, "status", ret->status, sizeof ret->status);
     ret->up = gr_text_is(find(line, ',', '=', "state"), "up");
+    ret->has_left = gr_text_is(find(line, ',', '=', "left"), "1");
     return true;
 }
 
@@ -213,6 +214,8 @@ void gr_status_write_json(struct gr_writer *to, const struct gr_status_node *nod
         write_text(to, "address", gr_bytes_text(member->address));
         write_text(to, "seen", gr_bytes_text(member->up ? "up" : "down"));
         write_text(to, "status", gr_bytes_text(member->status));
+        if (member->has_left)
+            gr_text_add(to, ", \"left\": true");
         write_text(to, "asked", gr_bytes_text(gr_status_state(&node[i])));
         if (node[i].error != NULL) {
             write_text(to, "error", gr_bytes_text(node[i].error));

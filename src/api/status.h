@@ -11,6 +11,7 @@ struct gr_status_member {
     char name[GR_NAME_BYTES_MAX + 1];
     char address[GR_NAME_BYTES_MAX + 1];
     bool up;         // as the node that was asked believes
+    bool has_left;   // it has been decommissioned and stopped
     char status[12]; // as the cluster says
 };
 

@@ -236,7 +236,7 @@ enum gramme_outcome gr_ask_members(
     return GRAMME_OK;
 }
 
-int gr_ask_cluster(
+int gr_ask_listed(
     const struct gr_options *options, struct gr_status_member *ret_member, int max, int *ret_count)
 {
     struct gramme *client = gr_ask_open(options);
@@ -246,6 +246,17 @@ int gr_ask_cluster(
     if (code == GR_EXIT_OK && *ret_count == 0)
         code = gr_complain(
             GR_EXIT_ERROR, "%s is not a Gramme node: its INFO reply lists no members", options->at);
+    return code;
+}
+
+int gr_ask_cluster(
+    const struct gr_options *options, struct gr_status_member *ret_member, int max, int *ret_count)
+{
+    int listed = 0, code = gr_ask_listed(options, ret_member, max, &listed);
+    *ret_count = 0;
+    for (int i = 0; i < listed; i++)
+        if (!ret_member[i].has_left)
+            ret_member[(*ret_count)++] = ret_member[i];
     return code;
 }
 

@@ -52,6 +52,9 @@ int gr_ask_write_backlogs(
 
 // The members of the cluster, as the node of --at knows them: at least one. 0, or an exit code
 // after it was said why not.
+int gr_ask_listed(
+    const struct gr_options *options, struct gr_status_member *ret_member, int max, int *ret_count);
+// The same without the members that have left.
 int gr_ask_cluster(
     const struct gr_options *options, struct gr_status_member *ret_member, int max, int *ret_count);
 // Before each member is asked for that (`sub` may be NULL): may this user? 0, or an exit code after it was said that not.

@@ -128,11 +128,11 @@ static void add_member_row(
     const char *uptime = "-";
     if (asked->answered)
         uptime = gr_table_seconds(table, strtoll(asked->uptime, NULL, 10));
-    gr_table_row(
-        table, (const char *const[]){member->name, member->address, member->up ? "up" : "down",
-                   member->status, asked->state, asked->answered ? asked->version : "-",
-                   asked->keys[0] != 0 ? asked->keys : "-", asked->answered ? asked->clients : "-",
-                   store_of(asked), uptime, lag_of(table, asked)});
+    gr_table_row(table,
+        (const char *const[]){member->name, member->address, member->up ? "up" : "down",
+            member->has_left ? "left" : member->status, asked->state,
+            asked->answered ? asked->version : "-", asked->keys[0] != 0 ? asked->keys : "-",
+            asked->answered ? asked->clients : "-", store_of(asked), uptime, lag_of(table, asked)});
 }
 
 // What a person should know beside the table.
@@ -362,7 +362,7 @@ int gr_verb_status(const struct gr_options *options, int argc, char **argv)
     static struct gr_status_node node[GR_MEMBERS_MAX];
     struct gr_arena arena = {0};
     int count = 0;
-    int code = gr_ask_cluster(options, member, GR_MEMBERS_MAX, &count);
+    int code = gr_ask_listed(options, member, GR_MEMBERS_MAX, &count);
     if (code != GR_EXIT_OK)
         return code;
     gr_ask_status(options, member, count, &arena, node);
@@ -453,7 +453,7 @@ int gr_verb_hints(const struct gr_options *options, int argc, char **argv)
 {
     static struct gr_status_member member[GR_MEMBERS_MAX];
     int count = 0;
-    int code = gr_ask_cluster(options, member, GR_MEMBERS_MAX, &count);
+    int code = (argc > 0 ? gr_ask_listed : gr_ask_cluster)(options, member, GR_MEMBERS_MAX, &count);
     if (code == GR_EXIT_OK)
         code = gr_ask_may(options, "GR.HINTS", NULL);
     return code != GR_EXIT_OK ? code

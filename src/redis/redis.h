@@ -202,6 +202,8 @@ struct gr_redis_host {
     bool (*awaited)(void *host, uint16_t member);
     // What the cluster says of it, as far as it has come here.
     enum gr_status (*status)(void *host, uint16_t member);
+    // Asked only about a member outside the ring. True: it is down and holds no partition.
+    bool (*has_left)(void *host, uint16_t member);
     // How far the clock of its machine is ahead of the time that this node goes by. False: not
     // heard.
     bool (*clock_ahead)(void *host, uint16_t member, int64_t *ret_ms);

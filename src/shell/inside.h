@@ -351,6 +351,8 @@ bool gr_roster_is_word(const char *text);
 
 // The store of that member, as it says; 0: it is not known.
 uint64_t gr_roster_store(const struct gr_server *server, uint16_t member);
+// roster-5: the member is outside the ring, holds nothing and is down.
+bool gr_roster_has_left(const struct gr_server *server, uint16_t member);
 // What the member says that it holds, in `arena`. False: nothing is known.
 bool gr_roster_holdings(const struct gr_server *server, uint16_t place, struct gr_arena *arena,
     struct gr_holdings *ret);

@@ -198,6 +198,7 @@ static void read_members(const struct reading *reading)
             .address = member->resp,
             .host = member->host,
             .up = up,
+            .has_left = member->out && !up && host->has_left(host->host, at),
             .state = up ? "up" : "down",
             .status = gr_status_name(host->status(host->host, at)),
             .frames = host->frame_version(host->host, at)};

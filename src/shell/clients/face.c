@@ -89,6 +89,11 @@ static enum gr_status status(void *host, uint16_t member)
     return gr_talks_status(host, member);
 }
 
+static bool has_left(void *host, uint16_t member)
+{
+    return gr_roster_has_left(host, member);
+}
+
 static bool clock_ahead(void *host, uint16_t member, int64_t *ret_ms)
 {
     return gr_talks_ahead(host, member, ret_ms);
@@ -398,6 +403,7 @@ struct gr_redis_host gr_face_host(struct gr_server *server)
         .frame_version = frame_version,
         .awaited = awaited,
         .status = status,
+        .has_left = has_left,
         .clock_ahead = clock_ahead,
         .owed = owed,
         .token_key = token_key,

@@ -340,6 +340,22 @@ static void adopt(struct gr_server *server)
 
 // ---- what others hold ------------------------------------------------------------------------
 
+bool gr_roster_has_left(const struct gr_server *server, uint16_t member)
+{
+    if (!server->roster.ring.member[member].out ||
+        gr_members_status(&server->talks.members, member) != GR_STATUS_DOWN)
+        return false;
+    struct gr_arena arena = {0};
+    struct gr_holdings holdings;
+    bool holds = false;
+    if (gr_roster_holdings(server, member, &arena, &holdings) &&
+        !gr_roster_is_banned(server, holdings.store))
+        for (uint32_t word = 0; word < (holdings.partitions + 63) / 64; word++)
+            holds |= holdings.bits[word] != 0;
+    gr_arena_deinit(&arena);
+    return !holds;
+}
+
 static void tell_holds(struct gr_server *server, uint16_t place)
 {
     struct gr_arena arena = {0};
@@ -354,8 +370,7 @@ static void tell_holds(struct gr_server *server, uint16_t place)
     bool is_down = gr_members_status(&server->talks.members, place) == GR_STATUS_DOWN;
     gr_turn_step(
         server, &(struct gr_event){.type = GR_EVENT_DETECTOR, .peer = place, .up = !is_down});
-    bool absent = server->roster.ring.member[place].out && // roster-5
-                  memcmp(holds.held, none, holds.words * sizeof *none) == 0 && is_down;
+    bool absent = gr_roster_has_left(server, place); // roster-5
     struct gr_announced *announced = &server->roster.announced[place];
     announced->run =
         holdings.cluster_address[0] != '\0' ? holdings.run : UINT64_MAX; // never a peer's run
