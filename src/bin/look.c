@@ -354,6 +354,63 @@ static void print_status(const struct gr_status_node *node, int count)
     gr_table_deinit(&note);
 }
 
+// The verdict follows from what the members say about themselves. A member that has left does not count.
+enum finding { NO_QUORUM, DOWN, STARTING, NO_WRITES, CUT_OFF, FINDINGS, NONE = FINDINGS };
+
+static bool says_other(struct gr_bytes info, const char *field, const char *value)
+{
+    struct gr_bytes said = gr_info_field(info, field);
+    return said.size > 0 && !gr_text_is(said, value);
+}
+
+static enum finding examine(const struct gr_status_node *node, bool is_any_down)
+{
+    struct gr_bytes info = node->info;
+    if (node->member.has_left)
+        return NONE;
+    if (node->error != NULL)
+        return DOWN;
+    if (gr_info_number(info, "loading") != 0)
+        return STARTING;
+    if (says_other(info, "role", "master"))
+        return NO_QUORUM;
+    if (says_other(info, "gramme_store", "ok"))
+        return NO_WRITES;
+    bool reaches_all =
+        gr_info_number(info, "gramme_members_up") >= gr_info_number(info, "gramme_members");
+    return reaches_all || is_any_down ? NONE : CUT_OFF;
+}
+
+static int verdict_of(const struct gr_status_node *node, int count)
+{
+    static const char *const label[FINDINGS] = {[NO_QUORUM] = "too few members for R and W on",
+        [DOWN] = "no answer from",
+        [STARTING] = "still starting:",
+        [NO_WRITES] = "the store rejects writes on",
+        [CUT_OFF] = "members are unreachable from"};
+    bool is_any_down = false, has_quorum = true;
+    for (int i = 0; i < count; i++)
+        is_any_down |= examine(&node[i], true) == DOWN;
+    struct gr_writer text;
+    gr_writer_init(&text, GR_OUTPUT_BYTES_MAX);
+    for (enum finding finding = 0; finding < FINDINGS; finding++) {
+        for (int i = 0, found = 0; i < count; i++) {
+            if (examine(&node[i], is_any_down) != finding)
+                continue;
+            if (found++ == 0)
+                gr_text_print(&text, "%s%s", text.size > 0 ? "; " : "", label[finding]);
+            gr_text_print(&text, "%s %s", found > 1 ? "," : "", node[i].member.name);
+            has_quorum &= finding != NO_QUORUM;
+        }
+    }
+    int code = GR_EXIT_OK;
+    if (text.size > 0)
+        code = gr_complain(has_quorum ? GR_EXIT_ERROR : GR_EXIT_QUORUM, "%s: %.*s",
+            has_quorum ? "degraded" : "no quorum", (int)text.size, (const char *)text.data);
+    gr_writer_deinit(&text);
+    return code;
+}
+
 int gr_verb_status(const struct gr_options *options, int argc, char **argv)
 {
     (void)argc;
@@ -374,8 +431,11 @@ int gr_verb_status(const struct gr_options *options, int argc, char **argv)
     } else {
         print_status(node, count);
     }
+    code = verdict_of(node, count);
     gr_arena_deinit(&arena);
-    return GR_EXIT_OK;
+    if (options->check && code == GR_EXIT_OK)
+        gr_complain(code, "healthy: every member is up and accepts writes");
+    return options->check ? code : GR_EXIT_OK;
 }
 
 // ---- hints -----------------------------------------------------------------------------------

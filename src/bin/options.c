@@ -109,6 +109,10 @@ static const struct option table[GR_OPTION_COUNT] = {
         "Read this backup instead of the cluster"},
     [GR_OPTION_FORMAT] = {"--format", "", KIND_TEXT, PLACE(format), 0, 0, "NAME",
         "rdb (default) or resp"},
+    [GR_OPTION_CHECK] = {"--check", "", KIND_FLAG, PLACE(check), 0, 0, "",
+        "Exit with an error if the verdict is bad"},
+    [GR_OPTION_WAIT] = {"--wait", "", KIND_FLAG, PLACE(wait), 0, 0, "",
+        "Repeat until every exchange has completed"},
 };
 
 // "500ms", "30s", "5m", "2h", "7d" to milliseconds; false when it is none of these.

@@ -160,8 +160,11 @@ const struct gr_verb gr_verbs[] = {
         "    ASKED     The result of querying the member directly\n"
         "\n"
         "If the columns disagree, there is a network partition, or a recent change has\n"
-        "not yet reached every node. Warnings are printed below the table.",
-        ASKING, 0, 0, gr_verb_status},
+        "not yet reached every node. Warnings are printed below the table.\n"
+        "\n"
+        "Standard error has a verdict if the cluster is `degraded` or has `no quorum`.\n"
+        "With `--check`, the exit status is then 1 or 5.",
+        ASKING | GR_TAKES(CHECK), 0, 0, gr_verb_status},
     {"top", "Show the load of every node, live", "[COUNT]",
         "Queries every member once per second, until Ctrl-C or COUNT times. A terminal is\n"
         "redrawn each time. Other output gets one table after another. `-o json` prints\n"
