@@ -2,6 +2,7 @@
 gramme_sources = [gr_shell_hooks] + files(
     'ask.c',
     'audit.c',
+    'backup/absent.c',
     'backup/backup.c',
     'backup/export.c',
     'backup/files.c',

@@ -402,9 +402,12 @@ const struct gr_verb gr_verbs[] = {
         "Only the visible one of a key's siblings is written, without its metadata.\n"
         "\n"
         "Redis has no named buckets. Export one with `--bucket NAME --into-db N`, or\n"
-        "leave them out with `--skip bucket`.",
+        "leave them out with `--skip bucket`.\n"
+        "\n"
+        "If W members were down or damaged, the file may lack acknowledged writes.\n"
+        "Standard error then has a warning. With `--check`, the exit status is 1.",
         SELECTING | GR_TAKES(BUCKET) | GR_TAKES(INTO_DB) | GR_TAKES(SKIP) | GR_TAKES(FROM) |
-            GR_TAKES(FORMAT),
+            GR_TAKES(FORMAT) | GR_TAKES(CHECK),
         1, 1, gr_verb_export},
     {"verify", "Check the store of a stopped node for corruption", "[--data DIR] [-o json]",
         "Reads every row of the store in the data directory DIR. Reports corrupt rows and\n"

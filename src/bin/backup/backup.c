@@ -1,20 +1,14 @@
 // gramme backup: writes all keys of a running cluster to a file.
 //
-//   backup-1  The walk begins when no member keeps a hint that is older than the backup for a member that
-//       is up. Until then a write may be on fallback nodes only.
-//   backup-2  The backup is incomplete if that wait has timed out, if a flush of its keys ran, or if W members were
-//       absent at any time. An acknowledged write is on W members, so fewer cannot hide it.
-//   backup-3  Everything that this verdict needs is in the notes of the file, so a resumed backup has it.
-//   backup-4  An incomplete backup does not get the requested name, and so replaces no complete one.
-//   backup-5  A demoted member counts as absent instead of being waited for, if fewer than W members are slow or down.
-#include <poll.h>
-
+//   backup-1  The backup is incomplete if a flush of its keys ran, or by absent-2.
+//   backup-2  Everything that this verdict needs is in the notes of the file, so a resumed backup has it.
+//   backup-3  An incomplete backup does not get the requested name, and so replaces no complete one.
 #include "api/text.h"
 #include "base/hash.h"
 #include "bin/backup/transfer.h"
 #include "bin/output.h"
 
-enum { HINTS_POLL_MS = 100, BUFFER_BYTES_MAX = 128 << 20 };
+enum { BUFFER_BYTES_MAX = 128 << 20 };
 
 struct backup {
     const struct gr_options *options;
@@ -26,8 +20,8 @@ struct backup {
     struct gr_writer entries, notes, record; // not yet written
     uint64_t keys;                           // in `entries`
     struct gr_arena arena;
-    struct gr_bytes absent[GR_MEMBERS_MAX];
-    uint32_t absent_count;
+    struct gr_absent absent;
+    uint32_t absent_noted;
 };
 
 // ---- notes -----------------------------------------------------------------------------------
@@ -43,22 +37,11 @@ static struct gr_bytes decimal(struct backup *backup, int64_t number)
     return gr_bytes(digits, gr_decimal(number, digits));
 }
 
-// True: it is new.
-static bool add_absent(struct backup *backup, struct gr_bytes name)
+// backup-2.
+static void note_absent(struct backup *backup)
 {
-    for (uint32_t i = 0; i < backup->absent_count; i++)
-        if (gr_bytes_equal(backup->absent[i], name))
-            return false;
-    if (backup->absent_count == GR_COUNT(backup->absent))
-        return false;
-    backup->absent[backup->absent_count++] = gr_arena_copy(&backup->arena, name);
-    return true;
-}
-
-static void on_absent(void *host, struct gr_bytes name)
-{
-    if (add_absent(host, name))
-        note_text(host, "absent", name); // backup-3
+    while (backup->absent_noted < backup->absent.count)
+        note_text(backup, "absent", backup->absent.name[backup->absent_noted++]);
 }
 
 static int note_cluster(struct backup *backup)
@@ -109,76 +92,20 @@ static struct gr_bytes ask_flushes(struct backup *backup, const struct gr_status
     return digest;
 }
 
-// backup-5.
-static bool may_skip(struct backup *backup, const char *name)
-{
-    struct gr_target *target = &backup->target;
-    const struct gr_reply *reply = NULL;
-    if (gr_target_call(target, GR_WORDS(GR_WORD("INFO")), &reply) != GR_EXIT_OK)
-        return false;
-    struct gr_bytes info = reply->text;
-    struct gr_status_member member;
-    bool is_slow = false;
-    int unhealthy = 0;
-    for (int i = 0; gr_info_member(info, i, &member); i++) {
-        bool is_demoted = gr_info_lists(gr_info_field(info, "gramme_slow_disks"), member.name) ||
-                          gr_info_lists(gr_info_field(info, "gramme_slow_links"), member.name);
-        unhealthy += is_demoted || !member.up;
-        is_slow |= is_demoted && strcmp(member.name, name) == 0;
-    }
-    return is_slow && unhealthy < target->w;
-}
-
-// backup-1. True: the member has hints that must be delivered first.
-static bool has_old_hints(
-    struct backup *backup, const struct gr_status_member *member, int64_t began_ms)
-{
-    struct gramme *client = gr_ask_open_at(backup->options, member->address);
-    const struct gramme_reply *hints = NULL;
-    int64_t age_s = (gr_report_now_ms() - began_ms) / 1000;
-    bool has_any = false;
-    if (gr_ask(client, &hints, "GR.HINTS", NULL) != GRAMME_OK) {
-        gr_report(
-            0, "warning: cannot ask %s for its hints: %s", member->name, gramme_error(client));
-        on_absent(backup, GR_WORD(member->name));
-        hints = NULL;
-    }
-    for (size_t i = 0; hints != NULL && i < hints->count; i++) {
-        if (gr_ask_number(&hints->item[i], "oldest-seconds") < age_s)
-            continue;
-        const char *owner = gr_ask_text(&hints->item[i], "node");
-        if (strcmp(gr_ask_text(&hints->item[i], "state"), "up") != 0 || may_skip(backup, owner))
-            on_absent(backup, GR_WORD(owner));
-        else if (may_skip(backup, member->name))
-            on_absent(backup, GR_WORD(member->name));
-        else
-            has_any = true;
-    }
-    gramme_close(client);
-    return has_any;
-}
-
 static void survey_members(struct backup *backup)
 {
     const struct gr_target *target = &backup->target;
     const struct gr_status_member *end = target->member + target->member_count;
-    int64_t began_ms = gr_report_now_ms();
     for (const struct gr_status_member *member = target->member; member < end; member++) {
         struct gr_bytes digest = ask_flushes(backup, member);
         if (digest.data != NULL)
             gr_archive_note_write(
                 &backup->notes, GR_WORDS(GR_WORD("flushes"), GR_WORD(member->name), digest));
     }
-    for (const struct gr_status_member *member = target->member; member < end; member++) {
-        while (has_old_hints(backup, member, began_ms)) {
-            if (gr_report_now_ms() - began_ms >= target->patience_ms) {
-                note_text(backup, "incomplete", GR_WORD("hinted handoff did not finish in time"));
-                return;
-            }
-            gr_progress_text("waiting for %s to deliver its hints", member->name);
-            (void)poll(NULL, 0, HINTS_POLL_MS);
-        }
-    }
+    gr_absent_wait_for_hints(&backup->absent, &backup->target);
+    note_absent(backup);
+    if (backup->absent.has_timed_out)
+        note_text(backup, "incomplete", GR_WORD(GR_ABSENT_TIMEOUT));
 }
 
 // NULL, or the reason why a flush cannot be ruled out.
@@ -202,28 +129,22 @@ static const char *check_flushes(struct backup *backup)
     return why;
 }
 
-// backup-2.
+// backup-1.
 static void judge(struct backup *backup)
 {
     const char *flush = check_flushes(backup);
     if (flush != NULL)
         note_text(backup, "incomplete", GR_WORD(flush));
-    if (backup->absent_count < backup->target.w)
-        return;
-    struct gr_writer why;
-    gr_writer_init(&why, BUFFER_BYTES_MAX);
-    gr_text_print(&why,
-        "W is %d, and these members were down, unreachable or damaged:", (int)backup->target.w);
-    for (uint32_t i = 0; i < backup->absent_count; i++)
-        gr_text_print(&why, " %.*s", GR_TEXT_SHOWN(backup->absent[i]));
-    note_text(backup, "incomplete", gr_writer_bytes(&why));
-    gr_writer_deinit(&why);
+    const char *absent = gr_absent_too_many(&backup->absent, &backup->target);
+    if (absent != NULL)
+        note_text(backup, "incomplete", GR_WORD(absent));
 }
 
 // ---- the file --------------------------------------------------------------------------------
 
 static int write_chunk(struct backup *backup, bool is_resumable)
 {
+    note_absent(backup);
     gr_archive_write_chunk(&backup->archive, &backup->record,
         &(struct gr_archive_chunk){gr_writer_bytes(&backup->entries),
             gr_writer_bytes(&backup->notes), backup->keys, backup->walk.cursor, is_resumable});
@@ -288,7 +209,8 @@ static int continue_part(struct backup *backup)
     struct gr_reader in = gr_reader_of(gr_writer_bytes(&archive->notes));
     for (struct gr_archive_note note; gr_archive_note_read(&in, &backup->arena, &note);)
         if (note.count == 2 && gr_bytes_equal(note.word[0], GR_WORD("absent")))
-            (void)add_absent(backup, note.word[1]);
+            gr_absent_add(&backup->absent, note.word[1]);
+    backup->absent_noted = backup->absent.count;
     backup->walk.cursor = archive->cursor;
     gr_report(0, "resuming at %d %%", (int)(100 * gr_cursor_share(archive->cursor)));
     return gr_outfile_truncate(&backup->out, archive->size);
@@ -319,7 +241,7 @@ static int finish(struct backup *backup)
     gr_archive_write_trailer(&backup->archive, &backup->record, gr_writer_bytes(&backup->notes));
     bool is_complete = gr_backup_note(archive, "incomplete").data == NULL;
     int code = gr_outfile_write(&backup->out, &backup->record);
-    if (code == GR_EXIT_OK) // backup-4
+    if (code == GR_EXIT_OK) // backup-3
         code = gr_outfile_commit(&backup->out, is_complete ? "" : ".incomplete");
     if (code != GR_EXIT_OK)
         return code;
@@ -361,7 +283,7 @@ int gr_verb_backup(const struct gr_options *options, int argc, char **argv)
     struct backup backup = {.options = options, .out.fd = -1};
     struct gr_writer *buffers[] = {&backup.entries, &backup.notes, &backup.record};
     backup.walk =
-        (struct gr_walk){&backup.target, &backup.filter, {on_entry, &backup}, 0, on_absent};
+        (struct gr_walk){&backup.target, &backup.filter, {on_entry, &backup}, 0, &backup.absent};
     gr_archive_init(&backup.archive);
     for (size_t i = 0; i < GR_COUNT(buffers); i++)
         gr_writer_init(buffers[i], BUFFER_BYTES_MAX);
@@ -375,6 +297,7 @@ int gr_verb_backup(const struct gr_options *options, int argc, char **argv)
         gr_writer_deinit(buffers[i]);
     gr_archive_deinit(&backup.archive);
     gr_arena_deinit(&backup.arena);
+    gr_arena_deinit(&backup.absent.arena);
     gr_target_close(&backup.target);
     gr_outfile_close(&backup.out);
     return code;

@@ -4,6 +4,7 @@
 //   export-2  A named bucket has no place in Redis. It stops the export unless it is skipped or mapped.
 //   export-3  An RDB key begins with its number of elements, so the parts of a collection wait in a
 //       temporary file. Those of a list wait in memory, because they must be sorted.
+//   export-4  No checkpoint covers pages that may be incomplete, so a resumed export reads them again.
 #include <stdlib.h>
 #include <strings.h>
 #include <time.h>
@@ -22,6 +23,7 @@ struct export
     bool is_rdb, skips_buckets, has_warned;
     struct gr_filter filter;
     struct gr_target target;
+    struct gr_absent absent;
     struct gr_infile in, spool;
     struct gr_backup_reader reader;
     struct gr_outfile out;
@@ -212,9 +214,19 @@ static int on_entry(void *host, const struct gr_backup_entry *entry)
 
 // ---- the run ---------------------------------------------------------------------------------
 
+// NULL, or why the walk can have missed acknowledged writes.
+static const char *why_incomplete(struct export *export)
+{
+    if (export->options->from != NULL)
+        return NULL;
+    return export->absent.has_timed_out ? GR_ABSENT_TIMEOUT
+                                        : gr_absent_too_many(&export->absent, &export->target);
+}
+
 static int save(struct export *export, uint64_t position)
 {
-    if (export->out.part[0] == 0 || !gr_checkpoint_is_due(&export->state))
+    if (export->out.part[0] == 0 || !gr_checkpoint_is_due(&export->state) ||
+        why_incomplete(export) != NULL) // export-4
         return GR_EXIT_OK;
     int code = flush(export);
     code = code != GR_EXIT_OK ? code : gr_outfile_sync(&export->out);
@@ -227,9 +239,10 @@ static int save(struct export *export, uint64_t position)
 
 static int read_cluster(struct export *export)
 {
-    struct gr_walk walk = {
-        &export->target, &export->filter, {on_entry, export}, export->state.number[POSITION], NULL};
+    struct gr_walk walk = {&export->target, &export->filter, {on_entry, export},
+        export->state.number[POSITION], &export->absent};
     int code = GR_EXIT_OK;
+    gr_absent_wait_for_hints(&export->absent, &export->target);
     while (code == GR_EXIT_OK && walk.cursor < GR_CURSOR_END) {
         code = gr_walk_page(&walk);
         code = code != GR_EXIT_OK ? code : save(export, walk.cursor);
@@ -310,6 +323,10 @@ static int run(struct export *export)
     if (export->is_rdb)
         gr_report(0,
             "start Redis with `appendonly no`; otherwise it ignores an RDB file and starts empty");
+    const char *why = why_incomplete(export);
+    if (why != NULL)
+        return gr_report(export->options->check ? GR_EXIT_ERROR : GR_EXIT_OK,
+            "warning: the export may lack acknowledged writes: %s", why);
     return gr_backup_verdict(&export->reader.archive);
 }
 
@@ -346,6 +363,7 @@ int gr_verb_export(const struct gr_options *options, int argc, char **argv)
         gr_writer_deinit(buffers[i]);
     gr_archive_deinit(&export.reader.archive);
     gr_arena_deinit(&export.arena);
+    gr_arena_deinit(&export.absent.arena);
     gr_target_close(&export.target);
     gr_infile_close(&export.in);
     gr_infile_close(&export.spool);

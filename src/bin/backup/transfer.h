@@ -93,15 +93,32 @@ const char *gr_target_refuses(const struct gr_target *target, const struct gr_ba
 // 0 if the map has no such number.
 int64_t gr_reply_number(const struct gr_reply *map, const char *name);
 
+// ---- absent.c: members that a walk has missed ------------------------------------------------
+
+#define GR_ABSENT_TIMEOUT "hinted handoff did not finish in time"
+
+// Zeroed at first. Its owner frees the arena.
+struct gr_absent {
+    struct gr_arena arena;
+    struct gr_bytes name[GR_MEMBERS_MAX];
+    uint32_t count;
+    bool has_timed_out; // the wait for hints
+};
+
+void gr_absent_add(struct gr_absent *absent, struct gr_bytes name);
+// Call it before the walk.
+void gr_absent_wait_for_hints(struct gr_absent *absent, struct gr_target *target);
+// NULL, or a sentence that names the members if they can hide an acknowledged write.
+const char *gr_absent_too_many(struct gr_absent *absent, const struct gr_target *target);
+
 // ---- walk.c: all keys of a cluster, page by page ---------------------------------------------
 
 struct gr_walk {
     struct gr_target *target;
     const struct gr_filter *filter;
     struct gr_visitor to;
-    gr_cursor cursor; // GR_CURSOR_END at the end
-    // Called for a member whose replica is missing from a page; may be NULL. It gets to.host.
-    void (*on_absent)(void *host, struct gr_bytes name);
+    gr_cursor cursor;         // GR_CURSOR_END at the end
+    struct gr_absent *absent; // gets each member whose replica is missing from a page; may be NULL
 };
 
 // Visits the entries of the next page, and moves the cursor past them.

@@ -83,8 +83,8 @@ static int ask_page(struct step *step, gr_cursor cursor, const struct gr_reply *
     if (absent == NULL || gr_reply_field(*ret, "entries") == NULL ||
         gr_reply_field(*ret, "large") == NULL)
         return malformed();
-    for (uint32_t i = 0; i < absent->count && walk->on_absent != NULL; i++)
-        walk->on_absent(walk->to.host, absent->value[i].text);
+    for (uint32_t i = 0; i < absent->count && walk->absent != NULL; i++)
+        gr_absent_add(walk->absent, absent->value[i].text);
     step->replicas = gr_reply_number(*ret, "replicas");
     step->bandwidth = gr_reply_number(*ret, "bandwidth");
     count_traffic(step, gr_reply_field(*ret, "entries"));

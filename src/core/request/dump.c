@@ -8,7 +8,7 @@
 //   dump-2  The result names the voters whose page is missing.
 //   dump-3  A key that a page does not have completely is only named. The client reads it with gets.
 //   dump-4  Demoted and silent holders are asked only if R needs them, or if W members are slow or down. The
-//       backup would then be incomplete without them (backup-2).
+//       backup would then be incomplete without them (backup-1).
 //
 // Owns: the pages, in the call's arena. Limits: one page for each holder; PATIENCE_MS.
 #include "core/request/coordinate.h"
