@@ -57,6 +57,16 @@ static bool is_word(const struct gramme *client, const char *word)
     return strcmp(gramme_error_word(client), word) == 0;
 }
 
+bool gr_ask_is_permanent(const struct gramme *client)
+{
+    static const char *const permanent[] = {
+        "NOAUTH", "WRONGPASS", "NOPERM", "DENIED", "TLS", "PROTOCOL"};
+    for (size_t i = 0; i < GR_COUNT(permanent); i++)
+        if (is_word(client, permanent[i]))
+            return true;
+    return false;
+}
+
 int gr_ask_failed(
     const struct gr_options *options, const struct gramme *client, enum gramme_outcome outcome)
 {

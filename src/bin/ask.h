@@ -66,5 +66,7 @@ enum gramme_outcome gr_ask_members(
 // Asks each of these members for its INFO. The texts of ret_node are in `arena`.
 void gr_ask_status(const struct gr_options *options, const struct gr_status_member *member,
     int count, struct gr_arena *arena, struct gr_status_node *ret_node);
+// True: waiting cannot cure the client's last error.
+bool gr_ask_is_permanent(const struct gramme *client);
 
 #endif

@@ -11,7 +11,7 @@
 #include "bin/ask.h"
 #include "bin/output.h"
 
-enum { LOOK_MS = 200, TELL_S = 5, SILENT_S_MAX = 60 };
+enum { LOOK_MS = 200, TELL_S = 5, SILENT_S_MAX = 60, REASON_BYTES = 400 };
 
 // The node that is asked.
 struct asked {
@@ -59,6 +59,22 @@ static const char *age_of(struct gr_table *table, const struct gramme_reply *map
 
 // ---- which node --------------------------------------------------------------------------------
 
+// For --wait: the node of --at may be the one that is starting.
+static void await_answer(const struct gr_options *options, struct gr_status_member *member)
+{
+    struct gramme *client = gr_ask_open(options);
+    int count = 0;
+    for (bool is_first = true;
+         gr_ask_members(client, member, GR_MEMBERS_MAX, &count) != GRAMME_OK &&
+         !gr_ask_is_permanent(client);
+         is_first = false) {
+        if (is_first)
+            fprintf(stderr, "waiting: %s\n", gramme_error(client));
+        nanosleep(&(struct timespec){.tv_sec = 1}, NULL);
+    }
+    gramme_close(client);
+}
+
 // A name is looked up in what the node of --at knows; HOST:PORT is taken as it is. 0, or an exit
 // code after it was said why not.
 static int find_node(const struct gr_options *options, const char *name, char *ret, size_t size)
@@ -68,12 +84,16 @@ static int find_node(const struct gr_options *options, const char *name, char *r
     snprintf(ret, size, "%s", name);
     if (strchr(name, ':') != NULL)
         return GR_EXIT_OK;
-    int code = gr_ask_cluster(options, member, GR_MEMBERS_MAX, &count);
+    if (options->wait)
+        await_answer(options, member);
+    int code = gr_ask_listed(options, member, GR_MEMBERS_MAX, &count);
     if (code != GR_EXIT_OK)
         return code;
     for (int i = 0; i < count; i++) {
         if (strcmp(member[i].name, name) != 0)
             continue;
+        if (member[i].has_left && options->wait)
+            return gr_complain(GR_EXIT_ERROR, "%s has left the cluster", name);
         snprintf(ret, size, "%s", member[i].address);
         return GR_EXIT_OK;
     }
@@ -131,9 +151,9 @@ static void print_damages(const struct gramme_reply *damages, int64_t all)
     if (damages == NULL || damages->count == 0)
         return;
     struct gr_table table;
-    gr_table_init(&table, 4);
-    gr_table_row(
-        &table, (const char *const[]){"PARTITION", "WAS NOT WHAT WAS WRITTEN", "AGO", "NOW"});
+    gr_table_init(&table, 5);
+    gr_table_row(&table, (const char *const[]){
+                             "PARTITION", "WAS NOT WHAT WAS WRITTEN", "AGO", "NOW", "LOG MESSAGE"});
     for (size_t i = 0; i < damages->count; i++) {
         const struct gramme_reply *at = &damages->item[i];
         const char *now = "whole again";
@@ -141,7 +161,8 @@ static void print_damages(const struct gramme_reply *damages, int64_t all)
             now = gr_table_format(&table, "owes %s writes, waits for %s",
                 count_of(&table, at, "owes"), join_names(&table, gr_ask_field(at, "waits-for")));
         gr_table_row(&table, (const char *const[]){count_of(&table, at, "partition"),
-                                 gr_ask_text(at, "found"), age_of(&table, at, "seconds"), now});
+                                 gr_ask_text(at, "found"), age_of(&table, at, "seconds"), now,
+                                 gr_ask_text(at, "log")[0] != 0 ? gr_ask_text(at, "log") : "-"});
     }
     printf("\n");
     gr_table_print(&table);
@@ -373,7 +394,8 @@ int gr_verb_repair_status(const struct gr_options *options, int argc, char **arg
 struct watch {
     struct asked *asked;
     bool scrub, tty, told;
-    int64_t number, run; // of the ask, and of the store's run in which it was made
+    int64_t number, run;  // of the ask, and of the store's run in which it was made
+    int64_t found_before; // corrupt partitions in earlier attempts of --wait
     struct timespec began, last;
 };
 
@@ -488,11 +510,11 @@ static void print_end(const struct watch *watch, const struct gramme_reply *stat
     printf("%s: ", gr_ask_text(status, "node"));
     if (watch->scrub)
         printf("partitions scanned: %s, corrupt: %s; ", count_of(&t, job, "read"),
-            count_of(&t, job, "found"));
+            gr_table_number(&t, gr_ask_number(job, "found") + watch->found_before));
     printf("exchanges completed: %s of %s, keys transferred: %s, in %s\n",
         count_of(&t, job, "joined"), count_of(&t, job, "rounds"), count_of(&t, job, "keys"),
         age_of(&t, job, "seconds"));
-    if (gr_ask_number(job, "found") > 0)
+    if (gr_ask_number(job, "found") + watch->found_before > 0)
         print_damages(gr_ask_field(status, "damage"), 0);
     gr_table_deinit(&t);
 }
@@ -504,7 +526,7 @@ static int judge_end(const struct watch *watch, const struct gramme_reply *statu
     bool other_run = gr_ask_number(status, "run") != watch->run;
     bool writes = strcmp(gr_ask_text(status, "store"), "ok") == 0;
     bool well = !other_run && writes && gr_ask_number(job, "failed") == 0 &&
-                gr_ask_number(job, "found") == 0;
+                gr_ask_number(job, "found") + watch->found_before == 0;
     if (watch->asked->options.output == GR_OUTPUT_JSON) {
         printf("{\"ok\": %s, \"status\": ", well ? "true" : "false");
         gr_ask_print_json(status);
@@ -528,33 +550,80 @@ static int judge_end(const struct watch *watch, const struct gramme_reply *statu
     return well ? GR_EXIT_OK : GR_EXIT_ERROR;
 }
 
-static int have_done(struct asked *asked, bool scrub)
+static int start_only(struct asked *asked, bool scrub)
 {
     const struct gramme_reply *reply = NULL;
     enum gramme_outcome outcome = ask(asked, scrub ? "SCRUB" : "RUN", &reply);
     if (outcome != GRAMME_OK)
         return gr_ask_failed(&asked->options, asked->client, outcome);
-    if (asked->options.no_wait) {
-        if (asked->options.output == GR_OUTPUT_JSON)
-            gr_ask_print_json(reply);
-        else
-            printf("Repair started. Follow it with `gramme repair status`.");
-        printf("\n");
-        return GR_EXIT_OK;
-    }
-    struct watch watch = {.asked = asked,
-        .scrub = scrub,
-        .tty = isatty(STDERR_FILENO) != 0,
-        .number = gr_ask_number(reply, "number"),
-        .run = gr_ask_number(reply, "run")};
-    clock_gettime(CLOCK_MONOTONIC, &watch.began);
-    watch.last = watch.began;
-    const struct gramme_reply *status = NULL;
-    outcome = wait_for_end(&watch, &status);
-    end_line(&watch);
+    if (asked->options.output == GR_OUTPUT_JSON)
+        gr_ask_print_json(reply);
+    else
+        printf("Repair started. Follow it with `gramme repair status`.");
+    printf("\n");
+    return GR_EXIT_OK;
+}
+
+static enum gramme_outcome attempt(struct watch *watch, const struct gramme_reply **ret_status)
+{
+    const struct gramme_reply *reply = NULL;
+    enum gramme_outcome outcome = ask(watch->asked, watch->scrub ? "SCRUB" : "RUN", &reply);
     if (outcome != GRAMME_OK)
-        return gr_ask_failed(&asked->options, asked->client, outcome);
-    return judge_end(&watch, status);
+        return outcome;
+    watch->number = gr_ask_number(reply, "number");
+    watch->run = gr_ask_number(reply, "run");
+    clock_gettime(CLOCK_MONOTONIC, &watch->began);
+    watch->last = watch->began;
+    outcome = wait_for_end(watch, ret_status);
+    end_line(watch);
+    return outcome;
+}
+
+// NULL, or why --wait makes another attempt.
+static const char *why_again(
+    const struct watch *watch, enum gramme_outcome outcome, const struct gramme_reply *status)
+{
+    const struct gramme *client = watch->asked->client;
+    if (outcome != GRAMME_OK)
+        return gr_ask_is_permanent(client) || strcmp(gramme_error_word(client), "ERR") == 0
+                   ? NULL
+                   : gramme_error(client);
+    const struct gramme_reply *peers = gr_ask_field(status, "peers");
+    if (gr_ask_number(status, "run") != watch->run)
+        return "the node has restarted, or has reopened its store";
+    if (strcmp(gr_ask_text(status, "store"), "ok") != 0)
+        return "the store rejects writes; see `gramme status`";
+    if (gr_ask_number(gr_ask_field(status, "asked"), "failed") == 0)
+        return NULL;
+    for (size_t i = 0; peers != NULL && i < peers->count; i++)
+        if (gr_ask_number(&peers->item[i], "failed") > 0)
+            return why_not(gr_ask_text(&peers->item[i], "why"));
+    return "an exchange has failed";
+}
+
+static int have_done(struct asked *asked, bool scrub)
+{
+    if (asked->options.no_wait && asked->options.wait)
+        return gr_complain(GR_EXIT_USAGE, "--wait and --no-wait exclude each other");
+    if (asked->options.no_wait)
+        return start_only(asked, scrub);
+    struct watch watch = {.asked = asked, .scrub = scrub, .tty = isatty(STDERR_FILENO) != 0};
+    char shown[REASON_BYTES] = "";
+    for (;; nanosleep(&(struct timespec){.tv_sec = 1}, NULL)) {
+        const struct gramme_reply *status = NULL;
+        enum gramme_outcome outcome = attempt(&watch, &status);
+        const char *why = asked->options.wait ? why_again(&watch, outcome, status) : NULL;
+        if (why == NULL)
+            return outcome == GRAMME_OK ? judge_end(&watch, status)
+                                        : gr_ask_failed(&asked->options, asked->client, outcome);
+        const struct gramme_reply *job =
+            outcome == GRAMME_OK ? gr_ask_field(status, "asked") : NULL;
+        watch.found_before += job != NULL ? gr_ask_number(job, "found") : 0;
+        if (strncmp(shown, why, sizeof shown - 1) != 0)
+            fprintf(stderr, "waiting: %s\n", why);
+        snprintf(shown, sizeof shown, "%s", why);
+        asked->said_hello = false;
+    }
 }
 
 static int do_run(struct asked *asked)

@@ -330,8 +330,9 @@ const struct gr_verb gr_verbs[] = {
         "until the repair finishes. Interrupting the command does not cancel the repair.\n"
         "\n"
         "Exits with status 0 if every exchange completed. Otherwise it prints the peer\n"
-        "and the cause, and exits with status 1.",
-        ASKING | GR_TAKES(NO_WAIT), 1, 2, gr_verb_repair_run},
+        "and the cause, and exits with status 1. With `--wait`, it tries again instead,\n"
+        "also while NODE is starting.",
+        ASKING | GR_TAKES(NO_WAIT) | GR_TAKES(WAIT), 1, 2, gr_verb_repair_run},
     {"repair scrub", "Check a node's store for corruption and repair it", "NODE [PARTITION]",
         "Makes NODE scan its whole store, or only PARTITION, immediately instead of once\n"
         "per `scrub_interval`. The scan verifies checksums, key counts and Merkle trees.\n"
@@ -341,8 +342,8 @@ const struct gr_verb gr_verbs[] = {
         "\n"
         "Exits with status 0 if no corruption was found and every exchange completed.\n"
         "Exits with status 1 if corruption was found, even if it has been repaired, or if\n"
-        "an exchange failed.",
-        ASKING | GR_TAKES(NO_WAIT), 1, 2, gr_verb_repair_scrub},
+        "an exchange failed. With `--wait`, failed exchanges are repeated.",
+        ASKING | GR_TAKES(NO_WAIT) | GR_TAKES(WAIT), 1, 2, gr_verb_repair_scrub},
     {"key where", "Show which nodes own a key", "KEY",
         "Prints the key's hash slot, its partition and its preference list: the nodes\n"
         "that own the key, in the order in which they are contacted.",

@@ -51,11 +51,8 @@ __attribute__((format(printf, 2, 3))) static bool pending(
 // Always returns false.
 static bool failed(struct waiting *waiting, struct gramme *client, enum gramme_outcome outcome)
 {
-    static const char *const permanent[] = {
-        "NOAUTH", "WRONGPASS", "NOPERM", "DENIED", "TLS", "PROTOCOL"};
-    for (size_t i = 0; i < GR_COUNT(permanent); i++)
-        if (strcmp(gramme_error_word(client), permanent[i]) == 0) // wait-2
-            waiting->code = gr_ask_failed(&waiting->options, client, outcome);
+    if (gr_ask_is_permanent(client)) // wait-2
+        waiting->code = gr_ask_failed(&waiting->options, client, outcome);
     return pending(waiting, "%s", gramme_error(client));
 }
 

@@ -125,6 +125,7 @@ void gr_repair_look_peer(
 // What was wrong with a partition, if anything was in this run or before it.
 struct gr_repair_damage {
     const char *how;   // what was found last in this run; NULL: nothing
+    const char *log;   // the log message for the same finding
     struct gr_wall at; // when
     bool of_job;       // since the job was asked for
     bool damaged;      // it is not whole again

@@ -176,6 +176,7 @@ struct gr_repair_damage gr_repair_look_damage(const struct gr_node *node, uint32
     const struct gr_board_note *note = &board_of(node)->note[partition];
     struct gr_repair_damage damage = {
         .how = note->how,
+        .log = gr_damage_log_text(note->how),
         .at = note->at,
         .of_job = note->how != NULL && note->job == board_of(node)->job,
         .damaged = p->damage != NULL,

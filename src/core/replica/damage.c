@@ -272,6 +272,14 @@ void gr_damage_load(struct gr_node *node, uint32_t partition, const struct gr_cl
     gr_board_damaged(node, partition, NULL);
 }
 
+const char *gr_damage_log_text(const char *found)
+{
+    for (size_t i = 0; found != NULL && i < GR_COUNT(causes); i++)
+        if (causes[i].found == found)
+            return causes[i].log;
+    return NULL;
+}
+
 void gr_damage_deinit(struct gr_node *node)
 {
     for (uint32_t p = 0; p < node->ring->partitions; p++)

@@ -821,6 +821,8 @@ void gr_damage_summed(struct gr_node *node, uint32_t partition);
 void gr_damage_load(struct gr_node *node, uint32_t partition, const struct gr_clock *owed);
 // Returns true if the two checksums match.
 bool gr_damage_agrees(const struct gr_node *node, struct gr_sum a, struct gr_sum b);
+// The log message for a `found` value; NULL for NULL.
+const char *gr_damage_log_text(const char *found);
 void gr_damage_deinit(struct gr_node *node);
 
 // ---- board.c --------------------------------------------------------------------------------

@@ -67,15 +67,17 @@ static void damage(const struct gr_redis *session, const struct gr_resp *resp, u
     const struct gr_repair_damage *is)
 {
     int64_t now = session->host.wall(session->host.host).ms;
-    gr_resp_map(resp, is->damaged ? 6 : 4);
+    gr_resp_map(resp, (is->damaged ? 6U : 4U) + (is->log != NULL));
     gr_resp_entry_integer(resp, "partition", partition);
     gr_resp_entry_text(resp, "found", is->how != NULL ? is->how : "damaged since an earlier run");
     gr_resp_entry_known(resp, "seconds", is->how != NULL, GR_MAX(now - is->at.ms, 0) / 1000);
     flag(resp, "damaged", is->damaged);
-    if (!is->damaged)
-        return;
-    gr_resp_entry_integer(resp, "owes", is->owed);
-    owners(session, resp, "waits-for", partition, is->given, false);
+    if (is->damaged) {
+        gr_resp_entry_integer(resp, "owes", is->owed);
+        owners(session, resp, "waits-for", partition, is->given, false);
+    }
+    if (is->log != NULL)
+        gr_resp_entry_text(resp, "log", is->log);
 }
 
 // ---- STATUS ------------------------------------------------------------------------------------
