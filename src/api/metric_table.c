@@ -305,6 +305,8 @@ static const struct gr_metric replication[] = {
         "Reads that this node completed although too few owners and hints were reachable for R."),
     COUNTER("gramme_writes_on_few_hosts", "gramme_writes_on_few_hosts_total", NONE, node.writes_on_few_hosts,
         "Writes that were acknowledged with copies on fewer than W hosts."),
+    TEXT("gramme_cluster_id", NULL, NONE, cluster_id,
+        "The `cluster` line of the cluster file."),
     TEXT("gramme_node", "node", NONE, name,
         "The node's name."),
     GAUGE("gramme_frame_version", "gramme_peer_protocol_version", NONE, frame_version,

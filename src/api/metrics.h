@@ -158,6 +158,7 @@ struct gr_metrics {
     // Derived by the command session.
     const char *run_text, *memory_text, *store_text, *role, *link_status;
     const char *name, *upgrade_awaits, *horizon_awaits;
+    const char *cluster_id;
     int64_t keys, time_us, clock_ahead_ms, tls_left_s;
     uint64_t uptime_days;
     bool has_clock, has_disk, loading, ready, writable;

@@ -11,6 +11,7 @@
 #include "api/json.h"
 #include "api/text.h"
 #include "bin/backup/transfer.h"
+#include "bin/fallback.h"
 #include "bin/output.h"
 
 enum { ERROR_BYTES = 128 };
@@ -39,6 +40,7 @@ struct gramme *gr_ask_open_at(const struct gr_options *options, const char *addr
 
 struct gramme *gr_ask_open(const struct gr_options *options)
 {
+    gr_fallback_choose(options);
     return gr_ask_open_at(options, options->at);
 }
 

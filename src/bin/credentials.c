@@ -13,6 +13,7 @@
 #include <sys/stat.h>
 
 #include "bin/ask.h"
+#include "bin/fallback.h"
 #include "shell/config/config.h"
 #include "shell/os/file.h"
 #include "shell/os/lines.h"
@@ -85,7 +86,8 @@ int gr_credentials_load(struct gr_options *options)
     int code = options->credentials != NULL ? read_file(options->credentials, filed) : GR_EXIT_OK;
     if (code != GR_EXIT_OK)
         return code;
-    options->at = first_of(options->at, filed[AT], "127.0.0.1:7379");
+    if (options->at == NULL)
+        options->at = filed[AT] != NULL ? gr_fallback_allow(filed[AT]) : "127.0.0.1:7379";
     options->user = first_of(options->user, variable("GRAMME_USER"), filed[USER]);
     bool same = options->user == NULL ||
                 strcmp(options->user, first_of(filed[USER], "default", NULL)) == 0; // credentials-2

@@ -26,6 +26,7 @@ gramme_sources = [gr_shell_hooks] + files(
     'demo/demo_control.c',
     'demo/demo_node.c',
     'demo/demo_place.c',
+    'fallback.c',
     'import/copy.c',
     'import/cutover.c',
     'import/databases.c',

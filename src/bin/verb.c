@@ -481,7 +481,7 @@ const struct gr_term gr_variables[] = {
     {"XDG_CONFIG_HOME",
         "Base directory of the default credentials file (default `$HOME/.config`)."},
     {"XDG_STATE_HOME",
-        "Base directory of the checkpoints for `--resume` (default `$HOME/.local/state`)."},
+        "Base directory of the checkpoints for `--resume` and of the known members (default `$HOME/.local/state`)."},
     {"XDG_RUNTIME_DIR", "Base directory of the default demo directory."},
     {"TMPDIR",
         "Replaces `XDG_RUNTIME_DIR` if that is unset or not writable (default `/tmp`). Also the place for temporary files of an import or export (default `/var/tmp`)."},
@@ -525,6 +525,11 @@ const char gr_about_credentials[] =
     "password in the file is sent only for the user in the file. There is no password\n"
     "option, because other accounts can see a command line. The file is rejected if\n"
     "its group or other users have any access to it; use mode 600.\n"
+    "\n"
+    "If the node of the file does not answer, a command uses another member that an\n"
+    "earlier command has seen, and says so on standard error. It never does this with\n"
+    "`--at`, or for a command about one node, such as `gramme wait ready`. The user\n"
+    "needs the permission to run `INFO`.\n"
     "\n"
     "A CA file from any of the three sources enables TLS. `--tls` without a CA file\n"
     "trusts the system's CAs.";

@@ -12,6 +12,7 @@
 #include <time.h>
 
 #include "bin/ask.h"
+#include "bin/fallback.h"
 #include "bin/output.h"
 
 enum { POLL_MS = 200, REPLY_MS = 5000, PROGRESS_MS = 5000, REPEAT_MS = 30000, REASON_BYTES = 400 };
@@ -240,6 +241,8 @@ int gr_verb_wait(const struct gr_options *options, int argc, char **argv)
     struct waiting waiting = {.options = *options};
     int64_t limit_ms = options->timeout_ms;
     waiting.options.timeout_ms = limit_ms > 0 ? GR_MIN(limit_ms, REPLY_MS) : REPLY_MS;
+    if (strcmp(options->verb, "settled") == 0) // `wait ready` is about one node
+        gr_fallback_choose(&waiting.options);
     int code = poll_until(&waiting, options->verb, limit_ms);
     gr_arena_deinit(&waiting.arena);
     if (code == GR_EXIT_OK)

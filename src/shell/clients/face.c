@@ -8,6 +8,7 @@
 
 #include "shell/clients/clients.h"
 #include "shell/membership/switch.h"
+#include "shell/os/file.h"
 #include "shell/os/log.h"
 #include "shell/os/volume.h"
 
@@ -132,6 +133,13 @@ static uint64_t repair(void *host, const struct gr_repair_ask *ask)
     return view.job.number + server->turn.ask_count;
 }
 
+static const char *cluster_id(const struct gr_server *server)
+{
+    static char text[2 * GR_CLUSTER_ID_BYTES + 1];
+    gr_text_format_hex(server->cluster.id, sizeof server->cluster.id, text);
+    return text;
+}
+
 static const struct gr_cluster_view *cluster(void *host)
 {
     return gr_plan_look(host);
@@ -244,14 +252,19 @@ static void add_store(const struct gr_server *server, struct gr_metrics *info)
         info->store_reads_queued = gr_storage_stats(server->storage).reads_queued;
 }
 
+// A running salvage writes to `salvaged`. A directory that has been removed is not reported.
+static bool has_quarantined_store(const struct gr_server *server)
+{
+    const char *path = server->salvaged.aside;
+    return !server->salvaging && path[0] != '\0' && access(path, F_OK) == 0;
+}
+
 static void info(void *host, struct gr_metrics *ret_info)
 {
     const struct gr_server *server = host;
     const struct gr_clients *clients = &server->clients;
     const struct gr_salvage_done *done = &server->salvaged;
-    // While another one is under way its thread writes here; and who has removed the directory
-    // wants to hear no more of it.
-    bool aside = !server->salvaging && done->aside[0] != '\0' && access(done->aside, F_OK) == 0;
+    bool aside = has_quarantined_store(server);
     const uint32_t *agreed = server->roster.agreed;
     bool lazy = agreed[GR_AGREED_DURABILITY] != GR_DURABILITY_COMMIT;
     struct gr_node_stats stats = {0};
@@ -269,6 +282,7 @@ static void info(void *host, struct gr_metrics *ret_info)
             horizon.awaits != GR_AWAITS_NOBODY && gr_called_is_twice(server, horizon.awaits),
         .version = GRAMME_VERSION,
         .commit = server->commit,
+        .cluster_id = cluster_id(server),
         .config_file = server->config->file,
         .process_id = (uint64_t)getpid(),
         .port = port_of(clients->redis.local),
