@@ -1,5 +1,6 @@
 // gramme cluster ..., gramme transfers: members, plans, and what changes hands (§4.8.1, §4.9).
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 #include <strings.h>
 #include <time.h>
@@ -292,17 +293,46 @@ int gr_verb_cluster_history(const struct gr_options *options, int argc, char **a
 
 // ---- settings --------------------------------------------------------------------------------
 
+// 0 for a quorum by site.
+static long setting_of(const struct gramme_reply *settings, const char *name)
+{
+    for (size_t i = 0; i < settings->count; i++)
+        if (strcmp(gr_ask_text(&settings->item[i], "name"), name) == 0)
+            return strtol(gr_ask_text(&settings->item[i], "value"), NULL, 10);
+    return 0;
+}
+
+static void warn_of_quorums(struct gramme *client)
+{
+    const struct gramme_reply *settings = NULL;
+    if (gr_ask(client, &settings, "GR.CLUSTER", "SETTINGS", NULL) != GRAMME_OK)
+        return;
+    long n = setting_of(settings, "n"), r = setting_of(settings, "r");
+    long w = setting_of(settings, "w");
+    if (r > 0 && w > 0 && r + w <= n)
+        gr_complain(GR_EXIT_OK,
+            "warning: R + W is %ld: with replication factor %ld, a read may miss an acknowledged "
+            "write unless R + W is at least %ld",
+            r + w, n, n + 1);
+}
+
 int gr_verb_cluster_set(const struct gr_options *options, int argc, char **argv)
 {
-    (void)argc;
+    if (argc > 2 && (argc % 2 != 0 || strcasecmp(argv[0], "n") != 0))
+        return gr_complain(GR_EXIT_USAGE,
+            "too many arguments; usage: gramme cluster set NAME VALUE\n"
+            "  See `gramme help cluster set`.");
     struct gramme *client;
-    struct gramme_bytes words[4] = {
-        gramme_text("GR.CLUSTER"), gramme_text("SET"), gramme_text(argv[0]), gramme_text(argv[1])};
-    int code = tell(options, &client, 4, words);
+    struct gramme_bytes words[8] = {gramme_text("GR.CLUSTER"), gramme_text("SET")};
+    for (int i = 0; i < argc; i++)
+        words[2 + i] = gramme_text(argv[i]);
+    int code = tell(options, &client, 2 + argc, words);
     if (code == GR_EXIT_OK && strcasecmp(argv[0], "n") == 0)
         code = show_plan(options, client); // only staged
     else if (code == GR_EXIT_OK)
         printf("%s\n", is_json(options) ? "{\"ok\": true}" : "Cluster-wide setting updated.");
+    if (code == GR_EXIT_OK && (strcasecmp(argv[0], "r") == 0 || strcasecmp(argv[0], "w") == 0))
+        warn_of_quorums(client);
     gramme_close(client);
     return code;
 }

@@ -285,9 +285,12 @@ const struct gr_verb gr_verbs[] = {
         "- `n`: Replication factor\n" GR_AGREED_TABLE(SETTING_HELP) //
         "\n"
         "Changing `n` moves data, so it is only staged. Apply it with\n"
-        "`gramme cluster commit`. `gramme help configuration` lists the allowed values of\n"
-        "each setting.",
-        ASKING, 2, 2, gr_verb_cluster_set},
+        "`gramme cluster commit`. `r` and `w` can follow `n`, and then change with it:\n"
+        "\n"
+        "    gramme cluster set n 5 r 3 w 3\n"
+        "\n"
+        "`gramme help configuration` lists the allowed values of each setting.",
+        ASKING, 2, 6, gr_verb_cluster_set},
     {"transfers", "Show rebalancing progress", "",
         "Queries every node for the partitions it still has to receive (TAKES OVER) and\n"
         "to transfer to other nodes (HANDS OVER). With `--watch`, refreshes every second\n"

@@ -67,6 +67,7 @@ struct gr_stage_ask {
     enum { GR_STAGE_CHANGE, GR_STAGE_N, GR_STAGE_COMMIT, GR_STAGE_CANCEL, GR_STAGE_SET } what;
     enum gr_agreed_key key;           // SET, which is done at once, and
     uint32_t value;                   // to what; N
+    uint8_t r, w;                     // N: up to `value`; 0: unchanged
     enum gr_change_op op;             // CHANGE, and what follows too
     char name[GR_NAME_BYTES_MAX + 1]; // of the member; COMMIT: of the plan, or empty: whatever is
     uint32_t weight;                  // 0: not given

@@ -70,7 +70,7 @@ static enum gr_stage_fault change(struct gr_staged *staged, enum gr_change_op op
 static enum gr_stage_fault set_n(struct gr_staged *staged, uint8_t n)
 {
     struct gr_staged next = {0};
-    enum gr_stage_fault fault = gr_stage_n(staged, n, &next);
+    enum gr_stage_fault fault = gr_stage_n(staged, n, 0, 0, &next);
     if (fault == GR_STAGE_OK)
         *staged = told(&next);
     return fault;
@@ -93,6 +93,39 @@ static void test_n(void **state)
     assert_string_equal(staged.what, "join n5, N to 5");
     assert_int_equal(set_n(&staged, 1), GR_STAGE_OK);
     assert_string_equal(staged.what, "join n5, N to 5, N to 1");
+}
+
+static struct gr_staged decoded(const struct gr_staged *staged)
+{
+    struct gr_writer out;
+    struct gr_staged ret = {0};
+    gr_writer_init(&out, GR_FACT_BYTES_MAX);
+    gr_staged_encode(&out, staged);
+    assert_int_equal(gr_staged_decode(gr_writer_bytes(&out), &arena, &ret), GR_OK);
+    gr_writer_deinit(&out);
+    return ret;
+}
+
+// They survive the encoding, and the merge of two plans in either order.
+static void test_quorums_and_removed_store(void **state)
+{
+    (void)state;
+    struct gr_staged begun = gr_stage_begin(&arena, &layout), quorums, removal;
+    struct gr_change remove = {.op = GR_CHANGE_REMOVE, .card = &card[1], .store = 77};
+    assert_int_equal(gr_stage_n(&begun, 2, 1, 2, &quorums), GR_STAGE_OK);
+    assert_string_equal(quorums.what, "N to 2 and R to 1 and W to 2");
+    assert_int_equal(gr_stage_n(&quorums, 2, 1, 2, &removal), GR_STAGE_UNCHANGED);
+    assert_int_equal(gr_stage_change(&arena, &begun, &remove, &removal), GR_STAGE_OK);
+    struct gr_sheet sheet[] = {{1, decoded(&quorums)}, {1, decoded(&removal)}}, both;
+    for (int first = 0; first < 2; first++) {
+        assert_int_equal(gr_stage_meet(&arena, &layout, &sheet[first], true, &sheet[!first], &both),
+            GR_STAGE_OK);
+        struct gr_staged merged = decoded(&both.staged);
+        assert_true(merged.n == 2 && merged.r == 1 && merged.w == 2);
+        for (uint16_t i = 0; i < merged.member_count; i++)
+            assert_int_equal(
+                merged.member[i].store, strcmp(merged.member[i].name, "n2") == 0 ? 77 : 0);
+    }
 }
 
 // Who is staged to leave, or is to own nothing, does not count.
@@ -397,6 +430,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_setup_teardown(test_n, set_up, tear_down),
+        cmocka_unit_test_setup_teardown(test_quorums_and_removed_store, set_up, tear_down),
         cmocka_unit_test_setup_teardown(test_owners, set_up, tear_down),
         cmocka_unit_test_setup_teardown(test_more_replicas, set_up, tear_down),
         cmocka_unit_test_setup_teardown(test_words, set_up, tear_down),

@@ -20,6 +20,7 @@ enum {
     GR_SPOKEN_SPLIT = 8,   // the store keeps a string apart from its header
     GR_SPOKEN_LISTING = 8, // replicas filter a listing
     GR_SPOKEN_TOUCH = 8,   // a TTL update is sent without its value
+    GR_SPOKEN_PLAN = 8,    // a staged plan has R, W and the stores to remove
     GR_SPOKEN_RELAY = 8,   // published messages pass through a third node
 };
 

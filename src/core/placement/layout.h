@@ -51,6 +51,7 @@ struct gr_layout_member {
     uint32_t weight; // up to GR_WEIGHT_MAX
     bool out;        // no member any more: named only because lists of `before` do
     bool gone;       // its store is to be refused for ever; only where it is staged (stage.h)
+    uint64_t store;  // with `gone`: that store; 0: the one that it has at the commit
 };
 
 // How a layout came about, for people.

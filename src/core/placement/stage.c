@@ -123,6 +123,7 @@ static enum gr_stage_fault alter(struct gr_layout_member *member, const struct g
     case GR_CHANGE_REMOVE:
         member->out = true;
         member->gone = change->op == GR_CHANGE_REMOVE;
+        member->store = member->gone ? change->store : 0;
         return GR_STAGE_OK;
     case GR_CHANGE_WEIGHT:
         gr_assert(change->weight > 0 && change->weight <= GR_WEIGHT_MAX);
@@ -191,17 +192,22 @@ uint16_t gr_stage_owners(const struct gr_staged *staged)
 
 static const char words_of_n[] = "N to ";
 
-enum gr_stage_fault gr_stage_n(const struct gr_staged *staged, uint8_t n, struct gr_staged *ret)
+enum gr_stage_fault gr_stage_n(
+    const struct gr_staged *staged, uint8_t n, uint8_t r, uint8_t w, struct gr_staged *ret)
 {
-    gr_assert(n > 0 && n <= GR_REPLICAS_MAX);
-    if (n == staged->n)
+    gr_assert(n > 0 && n <= GR_REPLICAS_MAX && r <= n && w <= n);
+    if (n == staged->n && r == staged->r && w == staged->w)
         return GR_STAGE_UNCHANGED; // stage-2
     if (n > gr_stage_owners(staged))
         return GR_STAGE_TOO_FEW;
     struct gr_staged next = *staged;
     next.n = n;
+    next.r = r;
+    next.w = w;
     if ((next.what[0] != '\0' && !add_text(next.what, ", ")) || !add_text(next.what, words_of_n) ||
-        !add_number(next.what, n))
+        !add_number(next.what, n) ||
+        (r != 0 && (!add_text(next.what, " and R to ") || !add_number(next.what, r))) ||
+        (w != 0 && (!add_text(next.what, " and W to ") || !add_number(next.what, w))))
         return GR_STAGE_TOO_LONG;
     *ret = next;
     return GR_STAGE_OK;
@@ -299,6 +305,7 @@ static void repeat(
     case GR_CHANGE_REMOVE:
         member->out = like->out;
         member->gone = like->gone;
+        member->store = like->store;
         break;
     case GR_CHANGE_WEIGHT:
         member->weight = like->weight;
@@ -318,6 +325,8 @@ static bool repeat_words(struct gr_staged *staged, struct gr_layout_member *memb
     if (begins_with(words, words_of_n)) {
         gr_assert(from->n > 0 && from->n <= GR_REPLICAS_MAX);
         staged->n = from->n;
+        staged->r = from->r;
+        staged->w = from->w;
         return true;
     }
     for (size_t op = 0; op < GR_COUNT(verb); op++) {

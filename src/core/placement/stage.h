@@ -12,6 +12,7 @@ struct gr_staged {
     uint64_t parent; // hash of the layout that it changes; of another one it means nothing
     char what[GR_LAYOUT_WHAT_BYTES];       // "join n4, weight n2 to 2, N to 5"
     uint8_t n;                             // 1 to GR_REPLICAS_MAX
+    uint8_t r, w;                          // up to n; 0: unchanged
     uint16_t member_count;                 // up to GR_MEMBERS_MAX
     const struct gr_layout_member *member; // by ascending id, none twice
 };
@@ -29,6 +30,7 @@ struct gr_change {
     const struct gr_card *card; // of whom
     uint32_t weight;            // WEIGHT; JOIN: 0 is that of the card. From 1 to GR_WEIGHT_MAX
     const char *site, *rack;    // MOVE: up to GR_NAME_BYTES_MAX bytes
+    uint64_t store;             // REMOVE: the member's store now, or 0
 };
 
 // Why a change cannot be staged.
@@ -47,8 +49,10 @@ struct gr_staged gr_stage_begin(struct gr_arena *arena, const struct gr_layout *
 // With one change more. Members are in `arena`, even if nothing changed.
 enum gr_stage_fault gr_stage_change(struct gr_arena *arena, const struct gr_staged *staged,
     const struct gr_change *change, struct gr_staged *ret);
-// With another N. Members are those of *staged, which must live on.
-enum gr_stage_fault gr_stage_n(const struct gr_staged *staged, uint8_t n, struct gr_staged *ret);
+// With another N, R and W. An R or W of 0 stays as it is in the cluster. Members are those of
+// *staged, which must live on.
+enum gr_stage_fault gr_stage_n(
+    const struct gr_staged *staged, uint8_t n, uint8_t r, uint8_t w, struct gr_staged *ret);
 // What is staged, as a fact has it.
 struct gr_sheet {
     uint64_t version;        // of the fact

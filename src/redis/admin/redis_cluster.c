@@ -422,17 +422,38 @@ GR_REDIS_RUN(gr_cluster_settings)
 static void set_n(struct gr_redis *session, struct gr_redis_command *cmd)
 {
     int64_t n = 0;
-    if (gr_decimal_read(cmd->arg[3], &n) && n > 0 && n <= GR_REPLICAS_MAX)
-        ask(session, cmd, &(struct gr_stage_ask){.what = GR_STAGE_N, .value = (uint32_t)n});
-    else
+    if (!gr_decimal_read(cmd->arg[3], &n) || n < 1 || n > GR_REPLICAS_MAX) {
         gr_redis_fail(
             cmd, "ERR n (the replication factor) must be a number from 1 to %d", GR_REPLICAS_MAX);
+        return;
+    }
+    struct gr_stage_ask what = {.what = GR_STAGE_N, .value = (uint32_t)n};
+    for (uint32_t at = 4; at + 1 < cmd->arg_count; at += 2) {
+        uint8_t *quorum = gr_redis_is(cmd->arg[at], "r")   ? &what.r
+                          : gr_redis_is(cmd->arg[at], "w") ? &what.w
+                                                           : NULL;
+        int64_t number = 0;
+        if (quorum == NULL || *quorum != 0 || !gr_decimal_read(cmd->arg[at + 1], &number) ||
+            number < 1 || number > n) {
+            gr_redis_fail(cmd,
+                "ERR only r and w can be staged with n, each once, as a number from 1 to %d",
+                (int)n);
+            return;
+        }
+        *quorum = (uint8_t)number;
+    }
+    ask(session, cmd, &what);
 }
 
 GR_REDIS_RUN(gr_cluster_set)
 {
     struct gr_stage_ask what = {.what = GR_STAGE_SET};
-    if (gr_redis_is(cmd->arg[2], "n")) {
+    bool is_n = gr_redis_is(cmd->arg[2], "n");
+    if (is_n ? cmd->arg_count % 2 != 0 : cmd->arg_count != 4) {
+        gr_redis_fail(cmd, "ERR wrong number of arguments for '%s' command", cmd->spec->name);
+        return;
+    }
+    if (is_n) {
         set_n(session, cmd);
         return;
     }

@@ -161,12 +161,13 @@ static const struct gr_config_text cluster_texts[GR_AGREED_KEYS] = {
                       "exceed the number of nodes that own data, and cannot be lower than `r` or "
                       "`w`. Changing it moves data, so `gramme cluster set n` only stages the "
                       "change. Apply it with `gramme cluster commit`.",
-            .when = "Raise it to tolerate more failures, and after adding nodes to a single-node "
-                    "cluster. Raise `r` and `w` immediately after the commit, so that R + W stays "
-                    "greater than N.\n\n"
-                    "After lowering it, lower `r` and `w` only when `gramme transfers` shows that "
-                    "rebalancing is complete. A large reduction therefore takes several steps: to "
-                    "go from 5 to 1, go to 3 first.",
+            .when =
+                "Raise it to tolerate more failures, and after adding nodes to a single-node "
+                "cluster. Stage `r` and `w` with it, as in `gramme cluster set n 5 r 3 w 3`, so "
+                "that R + W stays greater than N.\n\n"
+                "After lowering it, lower `r` and `w` only when `gramme transfers` shows that "
+                "rebalancing is complete. A large reduction therefore takes several steps: to "
+                "go from 5 to 1, go to 3 first.",
             .page = "membership.md",
         },
     [GR_AGREED_R] =

@@ -9,7 +9,8 @@
 //   plan-1  What is staged counts only for the layout that it was staged for.
 //   plan-2  A commit is answered after its facts are in the file FACTS (roster-3).
 //   plan-3  Who is removed is removed with its store: that one is refused for ever (roster.c),
-//       another one under the same name is not.
+//       another one under the same name is not. It is the store that the member had when the
+//       removal was staged.
 //   plan-4  Nothing is staged or committed at a node that has heard of a later ring than it goes
 //       by: it would be refused, or take the place of another plan without a word.
 //   plan-5  A commit that names a plan commits that one, or nothing: what somebody staged since has
@@ -100,6 +101,14 @@ static void note_removal(
         note(plan, "%s has never reported which partitions it holds", gone->name);
         return;
     }
+    if (gone->store != 0 && gone->store != holdings.store) {
+        note(plan,
+            "%s has started with another data directory since its removal was staged. Only its "
+            "previous store is banned, and the node is decommissioned. To keep it in the ring, run "
+            "`gramme cluster cancel`",
+            gone->name);
+        return;
+    }
     const struct gr_staged *staged = plan->view.staged;
     for (uint16_t m = 0; m < server->roster.ring.member_count; m++) {
         struct gr_holdings other;
@@ -168,10 +177,11 @@ static void note_members(struct gr_server *server, struct gr_plan *plan)
             plan->view.placement.hosts_max, n);
 }
 
-// The cluster's own R or W, or 0 if it is by site.
+// The R or W after the commit, or 0 if it is by site.
 static uint8_t number_of(const struct gr_plan *plan, enum gr_agreed_key key)
 {
-    uint8_t asked = (uint8_t)plan->view.agreed[key].value;
+    uint8_t staged = key == GR_AGREED_R ? plan->view.staged->r : plan->view.staged->w;
+    uint8_t asked = staged != 0 ? staged : (uint8_t)plan->view.agreed[key].value;
     return gr_quorum_by_site(asked) ? 0 : asked;
 }
 
@@ -181,12 +191,20 @@ static void note_n(struct gr_plan *plan)
 {
     uint8_t was = plan->view.now->n, n = plan->view.next->n;
     uint8_t r = number_of(plan, GR_AGREED_R), w = number_of(plan, GR_AGREED_W);
-    if (r == 0 || w == 0 || n == was || r + w <= was)
+    bool has_quorums = plan->view.staged->r != 0 || plan->view.staged->w != 0;
+    if (r == 0 || w == 0)
+        return;
+    if (has_quorums && r + w <= GR_MAX(n, was))
+        note(plan,
+            "R + W is %u: with replication factor %u, a read may miss an acknowledged write%s",
+            r + w, r + w <= n ? n : was, r + w <= n ? "" : " until rebalancing ends");
+    if (has_quorums || n == was || r + w <= was)
         return;
     if (r + w <= n)
         note(plan,
             "R + W is %u: with replication factor %u, a read may miss an acknowledged write "
-            "unless R + W is at least %u. Raise r or w after the commit",
+            "unless R + W is at least %u. Raise r or w after the commit, or stage them with "
+            "n: `gramme cluster set n N r R w W`",
             r + w, n, n + 1);
     else if (n < was)
         note(plan,
@@ -198,12 +216,13 @@ static void note_n(struct gr_plan *plan)
 
 // ---- the view --------------------------------------------------------------------------------
 
-// The first of r and w that asks for more than so many replicas, or NULL.
-static const char *asked_for_more(const struct gr_server *server, uint8_t n)
+// The first of r and w that asks for more than so many replicas, or NULL. A staged one fits.
+static const char *asked_for_more(const struct gr_server *server, uint8_t n, uint8_t r, uint8_t w)
 {
     static const enum gr_agreed_key keys[] = {GR_AGREED_R, GR_AGREED_W};
     for (size_t i = 0; i < GR_COUNT(keys); i++)
-        if (!gr_quorum_fits((uint8_t)server->roster.agreed[keys[i]], n))
+        if ((keys[i] == GR_AGREED_R ? r : w) == 0 &&
+            !gr_quorum_fits((uint8_t)server->roster.agreed[keys[i]], n))
             return gr_agreed_name(keys[i]);
     return NULL;
 }
@@ -224,7 +243,7 @@ static void look_at_plan(struct gr_server *server, struct gr_plan *plan)
         return;
     view->staged = staged;
     name_plan(server, view);
-    const char *too_many = asked_for_more(server, staged->n);
+    const char *too_many = asked_for_more(server, staged->n, staged->r, staged->w);
     if (too_many != NULL) {
         note(plan,
             "This plan cannot be committed: the new replication factor %u is less than %s. Run "
@@ -381,15 +400,25 @@ static const char *say_staged(struct gr_server *server, const struct gr_staged *
     return failed;
 }
 
-static const char *stage_n(struct gr_server *server, uint8_t n, char *why)
+static const char *stage_n(struct gr_server *server, const struct gr_stage_ask *ask, char *why)
 {
+    uint8_t n = (uint8_t)ask->value;
     struct gr_plan *plan = &server->plan;
     const struct gr_layout *now = &server->roster.layout;
     struct gr_staged staged, next;
     gr_arena_clear(&plan->arena);
     if (behind(server) != NULL)
         return behind(server);
-    const char *too_many = asked_for_more(server, n);
+    if ((ask->r != 0 || ask->w != 0) && gr_switch_spoken(server) < GR_SPOKEN_PLAN)
+        return "r and w cannot be staged until all members use peer protocol version 8. Finish "
+               "the rolling upgrade; `gramme status` lists the members that it waits for";
+    if (!find_staged(server, &plan->arena, &staged))
+        staged = gr_stage_begin(&plan->arena, now);
+    uint8_t r = ask->r != 0 ? ask->r : staged.r, w = ask->w != 0 ? ask->w : staged.w;
+    if (r > n || w > n)
+        return "A staged quorum exceeds this replication factor. Stage r and w again with it, or "
+               "run `gramme cluster cancel`";
+    const char *too_many = asked_for_more(server, n, r, w);
     if (too_many != NULL) {
         snprintf(why, GR_PLAN_WHY_BYTES,
             "Replication factor %u is less than %s, and a quorum cannot exceed the number of "
@@ -397,11 +426,9 @@ static const char *stage_n(struct gr_server *server, uint8_t n, char *why)
             n, too_many, too_many, n);
         return why;
     }
-    if (!find_staged(server, &plan->arena, &staged))
-        staged = gr_stage_begin(&plan->arena, now);
     if (server->roster.planned.version != 0 && staged.what[0] == '\0')
         staged.n = 0; // founding-3: the same N is a change too, because its plan applies the labels
-    enum gr_stage_fault fault = gr_stage_n(&staged, n, &next);
+    enum gr_stage_fault fault = gr_stage_n(&staged, n, r, w, &next);
     if (fault == GR_STAGE_OK)
         return say_staged(server, &next);
     if (fault == GR_STAGE_TOO_FEW)
@@ -442,6 +469,8 @@ static const char *stage(struct gr_server *server, const struct gr_stage_ask *as
                "directory before it joins again";
     struct gr_change change = {
         .op = ask->op, .card = &card, .weight = ask->weight, .site = ask->site, .rack = ask->rack};
+    if (place >= 0 && gr_switch_spoken(server) >= GR_SPOKEN_PLAN)
+        change.store = gr_roster_store(server, (uint16_t)place);
     struct gr_staged staged, next;
     if (!find_staged(server, &plan->arena, &staged))
         staged = gr_stage_begin(&plan->arena, now);
@@ -466,8 +495,9 @@ static bool ban(struct gr_server *server, const struct gr_staged *staged)
         struct gr_writer value;
         gr_writer_init(&value, GR_NAME_BYTES_MAX);
         gr_write_bytes(&value, gr_bytes_text(member->name));
-        if (!gr_roster_is_banned(server, holdings.store))
-            all &= say(server, GR_FACT_BAN, holdings.store, &value);
+        uint64_t store = member->store != 0 ? member->store : holdings.store;
+        if (!gr_roster_is_banned(server, store))
+            all &= say(server, GR_FACT_BAN, store, &value);
         gr_writer_deinit(&value);
     }
     gr_arena_deinit(&arena);
@@ -493,6 +523,25 @@ static const char *save(struct gr_server *server, const char *done, char *why)
         "%s, but it is not saved on this node and may be lost if the node stops now: %.400s", done,
         failed);
     return why;
+}
+
+static bool say_setting(struct gr_server *server, enum gr_agreed_key key, uint32_t number)
+{
+    struct gr_agreed agreed = {.value = number, .at = gr_talks_time(server)};
+    memcpy(agreed.by, server->roster.card.name, sizeof agreed.by);
+    struct gr_writer value;
+    gr_writer_init(&value, GR_FACT_BYTES_MAX);
+    gr_agreed_encode(&value, key, &agreed);
+    bool said = say(server, GR_FACT_SETTING, key, &value);
+    gr_writer_deinit(&value);
+    return said;
+}
+
+// They are announced before the ring. A node that lacks the ring reduces them to its N (agreed-2).
+static bool say_quorums(struct gr_server *server, const struct gr_staged *staged)
+{
+    return (staged->r == 0 || say_setting(server, GR_AGREED_R, staged->r)) &&
+           (staged->w == 0 || say_setting(server, GR_AGREED_W, staged->w));
 }
 
 static const char *commit(struct gr_server *server, const struct gr_stage_ask *ask, char *why)
@@ -530,7 +579,8 @@ static const char *commit(struct gr_server *server, const struct gr_stage_ask *a
     if (value.bad)
         failed = "The ring exceeds the size limit for cluster metadata with this many partitions, "
                  "replicas and members. Use shorter names";
-    else if (next.version > GR_FACT_VERSION_MAX || !ban(server, view->staged))
+    else if (next.version > GR_FACT_VERSION_MAX || !ban(server, view->staged) ||
+             !say_quorums(server, view->staged))
         failed = untold;
     struct gr_fact fact = gr_fact_make(GR_FACT_RING, 0, next.version, gr_writer_bytes(&value));
     if (failed == NULL && !gr_talks_say(server, &fact))
@@ -545,7 +595,6 @@ static const char *commit(struct gr_server *server, const struct gr_stage_ask *a
 // Done at once, without a plan: nothing moves.
 static const char *set(struct gr_server *server, const struct gr_stage_ask *ask, char *why)
 {
-    struct gr_agreed agreed = {.value = ask->value, .at = gr_talks_time(server)};
     uint8_t n = server->roster.layout.n;
     if (server->roster.layout.version == 0)
         return "This node has not received the ring yet; retry after it has joined the cluster";
@@ -574,12 +623,7 @@ static const char *set(struct gr_server *server, const struct gr_stage_ask *ask,
             overlaps ? "write_order = overlap" : gr_agreed_name(ask->key), since);
         return why;
     }
-    memcpy(agreed.by, server->roster.card.name, sizeof agreed.by);
-    struct gr_writer value;
-    gr_writer_init(&value, GR_FACT_BYTES_MAX);
-    gr_agreed_encode(&value, ask->key, &agreed);
-    bool said = say(server, GR_FACT_SETTING, ask->key, &value);
-    gr_writer_deinit(&value);
+    bool said = say_setting(server, ask->key, ask->value);
     return said ? save(server, "The setting was changed", why) : untold;
 }
 
@@ -589,7 +633,7 @@ const char *gr_plan_ask(struct gr_server *server, const struct gr_stage_ask *ask
     case GR_STAGE_CHANGE:
         return stage(server, ask, why);
     case GR_STAGE_N:
-        return stage_n(server, (uint8_t)ask->value, why);
+        return stage_n(server, ask, why);
     case GR_STAGE_COMMIT:
         return commit(server, ask, why);
     case GR_STAGE_SET:

@@ -352,7 +352,7 @@ static void write_members(
     }
 }
 
-static const struct gr_layout_member *read_members(
+static struct gr_layout_member *read_members(
     struct gr_reader *in, struct gr_arena *arena, uint16_t count)
 {
     if ((size_t)count * MEMBER_BYTES_MIN > gr_reader_left(in)) {
@@ -540,7 +540,16 @@ static bool is_staged(const struct gr_staged *staged)
 {
     return staged->member_count <= GR_MEMBERS_MAX && staged->n > 0 &&
            staged->n <= GR_REPLICAS_MAX && is_text(staged->what, sizeof staged->what, ' ') &&
-           staged->what[0] != '\0';
+           staged->what[0] != '\0' && staged->r <= staged->n && staged->w <= staged->n;
+}
+
+// R, W and the stores to remove follow the members only if one of them is set (GR_SPOKEN_PLAN).
+static bool has_tail(const struct gr_staged *staged)
+{
+    bool has = staged->r != 0 || staged->w != 0;
+    for (uint16_t i = 0; i < staged->member_count; i++)
+        has |= staged->member[i].gone && staged->member[i].store != 0;
+    return has;
 }
 
 void gr_staged_encode(struct gr_writer *out, const struct gr_staged *staged)
@@ -552,6 +561,13 @@ void gr_staged_encode(struct gr_writer *out, const struct gr_staged *staged)
     gr_write_u8(out, staged->n);
     gr_write_u16(out, staged->member_count);
     write_members(out, staged->member, staged->member_count);
+    if (has_tail(staged)) {
+        gr_write_u8(out, staged->r);
+        gr_write_u8(out, staged->w);
+        for (uint16_t i = 0; i < staged->member_count; i++)
+            if (staged->member[i].gone)
+                gr_write_u64(out, staged->member[i].store);
+    }
     end(out, start);
 }
 
@@ -564,7 +580,16 @@ enum gr_err gr_staged_decode(struct gr_bytes bytes, struct gr_arena *arena, stru
     staged.member_count = gr_read_u16(&in);
     if (in.bad || !is_staged(&staged))
         return GR_ERR_MALFORMED;
-    staged.member = read_members(&in, arena, staged.member_count);
+    struct gr_layout_member *member = read_members(&in, arena, staged.member_count);
+    staged.member = member;
+    if (!in.bad && !gr_reader_done(&in)) {
+        staged.r = gr_read_u8(&in);
+        staged.w = gr_read_u8(&in);
+        for (uint16_t i = 0; i < staged.member_count; i++)
+            member[i].store = member[i].gone ? gr_read_u64(&in) : 0;
+        if (!has_tail(&staged) || !is_staged(&staged))
+            return GR_ERR_MALFORMED;
+    }
     if (!gr_reader_done(&in) || !are_members(staged.member, staged.member_count))
         return GR_ERR_MALFORMED;
     *ret = staged;

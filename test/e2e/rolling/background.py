@@ -18,6 +18,12 @@ def set_limit(cluster: Cluster, node: int, value: str) -> str:
     return str(gramme("cluster", "set", "background_bandwidth", value, "--at", cluster.at(node)).stderr)
 
 
+def quorum_of_deletes(cluster: Cluster, node: int) -> object:
+    with Resp(cluster.port(node)) as client:
+        reply = client.ask("GR.BUCKET", "GET", "db7")
+    return reply[reply.index(b"rw") + 1]
+
+
 def check_settings(cases: Cases, cluster: Cluster, node: int, what: str) -> None:
     """No setting of the release waits for the switchover."""
     at = ("--at", cluster.at(node))
@@ -25,6 +31,13 @@ def check_settings(cases: Cases, cluster: Cluster, node: int, what: str) -> None
                           ("conditional", "available", "best-effort"), ("http_dialect", "riak", "gramme")):
         runs = [gramme("cluster", "set", name, value, *at) for value in values]
         cases.ok(all(done.returncode == 0 for done in runs), f"{what}: {name} is set and reset", runs)
+    done = gramme("cluster", "set", "n", "3", "w", "3", *at)
+    cases.ok(done.returncode == 1 and "peer protocol version 8" in done.stderr,
+             f"{what}: staging a quorum is refused with the reason", done)
+    gramme("bucket", "set", "db7", "rw", "one", *at).check_returncode()
+    cases.eventually(lambda: all(quorum_of_deletes(cluster, each) == 1 for each in cluster.nodes),
+                     f"{what}: every node reads a quorum that is spelled as a word")
+    gramme("bucket", "set", "db7", "rw", "default", *at).check_returncode()
     done = gramme("bucket", "set", "db7", "ttl_renew", "true", *at)
     cases.ok(done.returncode == 0, f"{what}: ttl_renew is set", done)
     with Resp(cluster.port(node)) as client:
