@@ -36,6 +36,10 @@ on one number, the HORIZON, replaces all their entries.
                that it is a copy because its files are in a different location than when it was last opened. It also
                records its last incarnation that other nodes have heard of. A node that learns of a later incarnation
                under its name that is not its own has a double.
+  H8 new ID    A process that starts from such a store gives it a new ID once it has completed an exchange with each
+               other owner. Its start is the operator's confirmation, so a copy that still runs is like a replaced
+               disk: writes that no other node has are lost. A process that was in sync before it learned of its
+               double keeps the ID. H7 stays in force for the old ID.
 
 Random schedules test these rules with: lost, delayed and duplicated messages; crashes that lose unsynced writes; lost
 disks; stores restored from a copy; corrupt stores; clock skew; nodes that accept writes before they hear from any
@@ -84,6 +88,7 @@ CANARIES = {
     "met-before": "H5: an exchange counts that began before all were done",
     "copy-speaks": "H7: who runs from a copy of a store says that it is done",
     "twin-speaks": "H7: who hears that another runs under its name says that it is done",
+    "running-renames": "H8: a process takes a new ID although it was in sync before it learned of its double",
     "touch-brings": "H6: a touch brings its old value to an owner who has not seen it",
     "whole-touch": "H6: who is done keeps a touch for an owner with its old value",
     "first-end": "H6: of two ends of one value the one that is here stays",
@@ -222,7 +227,7 @@ class Word(NamedTuple):
 class Node:
     """A member. It may own the partition; it may keep hints for those who do; it may have a client."""
 
-    DURABLE = "clock store hints done ring double last".split()
+    DURABLE = "clock store hints done ring double last ident".split()
 
     side: int | None
     store: dict[str, State]
@@ -242,6 +247,7 @@ class Node:
         self.last = 0, 0                 # the latest run of this store that another heard of
         self.hints = {}                  # (owner, dot) -> the write as it travelled
         self.double = False              # perhaps another process runs from the same data
+        self.ident = next(fresh)         # the ID of the store, which its copies share
         self.done = 0                    # signs with no pen up to this number, takes no hint for one
         self.ring, self.pen = ring, None
         self.boot()
@@ -263,12 +269,13 @@ class Node:
         """The program starts. Frames to the one before are not taken."""
         self.life, self.starts = next(fresh), self.starts + 1
         self.shut, self.met, self.given, self.words, self.runs, self.heard = 0, {}, {}, {}, {}, {self.name}
-        self.whole = True
+        self.whole, self.was_in_sync = True, False
         self.begin()
 
     def begin(self, after: int = 0) -> None:
         """A run begins: with the program, after damage, and when a later run of this name was heard of."""
         self.runs[self.name] = self.run = max(after + 1, self.wall()), next(fresh)
+        self.world.ident_of[self.run] = self.ident
         if broken == "same-pen" and self.pen:
             self.counter = self.clock.seen.get(self.pen, 0).bit_length()
         else:
@@ -427,6 +434,20 @@ class Node:
             self.clock.rise(number)
             self.restrip()
 
+    # -- H8
+    def rename(self) -> None:
+        if self.was_in_sync and broken != "running-renames" or not set(self.ring.owners) <= {self.name, *self.met}:
+            return
+        if self.double:
+            self.world.renamed.add(self.ident)
+            twin = self.world.twins.get(self.name)
+            if twin and not self.was_in_sync:
+                self.world.replaced.add(twin.disk)
+            self.ident, self.double, self.last = next(fresh), False, (0, 0)
+            self.begin(self.run[0])
+            self.sync()
+        self.was_in_sync = True
+
     def adopt(self, ring: Ring) -> None:
         self.ring = max(self.ring, ring)  # the later version
 
@@ -438,7 +459,8 @@ def meet(a: Node, b: Node) -> None:
     for x, y in ((a, b), (b, a)):
         x.slow = 0
         known = y.runs.get(x.name, x.run)
-        if (0, 0) < x.last < known != x.run and broken != "twin-speaks":
+        has_double = (0, 0) < x.last < known != x.run and x.world.ident_of[known] == x.ident
+        if (has_double or x.ident in x.world.renamed) and broken != "twin-speaks":
             x.double = x.synced["double"] = True  # at once, as `last` below
         if known > x.run and broken != "old-run":
             x.begin(known[0])
@@ -486,6 +508,8 @@ def exchange(a: Node, b: Node, between: Callable[[], Any] = lambda: None) -> boo
     for x, y in ((a, b), (b, a)):
         x.met[y.name] = view, number
         x.raise_horizon()
+        if x.world.nodes.get(x.name) is x and not x.world.healing:
+            x.rename()
     return True
 
 
@@ -511,6 +535,9 @@ class World:
                  n: Any = 3) -> None:
         self.rng, self.on, self.keys, self.now = rng, set(faults), keys, 100
         self.ring = Ring(1, tuple(names), tuple(names[:n]))
+        self.ident_of: dict[Run, int] = {}
+        self.renamed: set[int] = set()   # the store IDs that H8 has ended
+        self.replaced: set[int] = set()  # the disks of the copies that were running then
         self.nodes = {m: Node(m, self.ring, self, "old" in self.on and rng.random() < 0.5) for m in names}
         self.net = []          # (to, its life, whom it is owed to, delta, write)
         self.past = {}         # write -> the writes that its writer had seen, and theirs
@@ -830,12 +857,13 @@ class World:
         for i in range(len(self.net)):
             if self.rng.random() < 0.5:
                 self.arrive(i, True)
-        truth, disks = 0, {n.disk for n in nodes}
-        for n in nodes:
+        valid = [n for n in nodes if n.disk not in self.replaced]
+        truth, disks = 0, {n.disk for n in valid}
+        for n in valid:
             truth |= self.truth(n)
         self.effect = {w for w, dot in self.dot_of.items() if truth & bit_of[dot]}
         self.must = {w for w, d in self.holders.items() if d & disks}
-        for n in nodes:
+        for n in valid:
             for siblings in [s for s, _ in n.store.values()] + [delta[1] for delta in n.hints.values()]:
                 self.must |= writes(siblings)
         for name in list(self.twins):  # both give what they have, then one is stopped for good
@@ -846,6 +874,7 @@ class World:
             del self.twins[name]
         for n in self.nodes.values():  # an operator says so
             n.double, n.last = False, max(m.runs.get(n.name, n.run) for m in nodes)
+            n.ident = next(fresh) if n.ident in self.renamed else n.ident
         self.now += self.alone
         self.mend()
 

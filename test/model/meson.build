@@ -65,7 +65,7 @@ test(
 
 # Clocks that stay small: the rules hold, and each is needed. src/core/replica/horizon.c has all of them but
 # tickets (of H1).
-bounded_clock_runs = {'holds': ['150', '7000'], 'needed': ['--canaries', '40', 'alone', 'same-pen', 'any-ring']}
+bounded_clock_runs = {'holds': ['150', '7000'], 'needed': ['--canaries', '120', 'alone', 'same-pen', 'any-ring', 'running-renames']}
 # These run no C code, so the build with sanitizers has nothing to add.
 foreach what, args : get_option('b_sanitize') == 'none' ? bounded_clock_runs : {}
     test(
