@@ -257,11 +257,13 @@ static void add_horizon_note(struct gr_table *note, const struct asked *most)
 {
     long long waits = strtoll(most->horizon_s, NULL, 10);
     if (strcmp(most->horizon_restored, "1") == 0)
-        gr_table_row(note, (const char *const[]){gr_table_format(note,
-                               "%s: its data directory was restored from a backup or is used by "
-                               "two processes. Causal contexts grow with every node restart "
-                               "until %s starts with an empty data directory.",
-                               most->horizon, most->horizon)});
+        gr_table_row(
+            note, (const char *const[]){gr_table_format(note,
+                      "%s: its data directory was restored from a backup or is used by "
+                      "two processes. Causal contexts grow with every node restart "
+                      "until %s has a new store ID. It takes one when it is in sync. If two "
+                      "processes have run, stop one and restart the other.",
+                      most->horizon, most->horizon)});
     else if (most->horizon[0] != 0 && waits >= HORIZON_PATIENCE_S)
         gr_table_row(note, (const char *const[]){gr_table_format(note,
                                "Version-vector pruning is paused until %s has been up for a while. "

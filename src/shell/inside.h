@@ -369,6 +369,7 @@ struct gr_called {
     uint64_t
         number; // actors numbered up to this are over, and the node was told; 0: none was called
     uint64_t at_ms;                      // since when that is so, or the run
+    uint64_t greeted_ms;                 // when the last link came up
     bool knows, met[GR_MEMBERS_MAX];     // called-2
     bool said;                           // that it cannot be written down was logged
     struct gr_word word;                 // of this node; life 0: it has said none

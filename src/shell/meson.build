@@ -82,6 +82,7 @@ gr_shell_sources = files(
     'listeners.c',
     'prepare.c',
     'reload.c',
+    'restored.c',
     'server.c',
     'shutdown.c',
     'space.c',

@@ -393,6 +393,7 @@ static void on_run(uv_timer_t *timer)
     if (damaged)
         snprintf(why, sizeof(why), "%.300s.", gr_store_trouble(gr_storage_store(server->storage)));
     end_run(server);
+    gr_restored_change_id(server);
     server->run_why = damaged ? begin_salvage(server, why, again, sizeof(again))
                               : begin_run(server, again, sizeof(again));
     if (server->run_why == GR_OK) {
@@ -501,6 +502,8 @@ static void on_second(uv_timer_t *timer)
     gr_clients_look(server);
     gr_switch_look(server);
     gr_called_look(server);
+    if (gr_restored_look(server))
+        uv_timer_start(&server->run, on_run, 0, 0);
     gr_trust_look(server);
     gr_logins_look(server);
     gr_audit_look(server);

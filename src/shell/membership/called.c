@@ -15,7 +15,7 @@
 //   called-5  If other members know a later incarnation of a store than the store itself does, the
 //       store was restored from a copy or two processes run from it. A write that only one of the
 //       copies accepted must not count as seen by any node. The member's pruning progress reports
-//       (words) are therefore ignored for as long as it uses that store.
+//       (words) are therefore ignored for as long as it uses that store. shell/restored.c ends that.
 //
 // Owns: the cluster metadata entries CALLED, WORD and TWICE.
 #include <string.h>
@@ -134,6 +134,7 @@ void gr_called_greeted(
     struct gr_called *called = &server->called;
     bool all = true;
     called->met[member] = true;
+    called->greeted_ms = uv_now(&server->loop);
     for (uint16_t m = 1; m < server->roster.ring.member_count; m++)
         all &= called->met[m] || server->roster.ring.member[m].out;
     if (number > GR_MAX(known_number(server), (uint64_t)1))
