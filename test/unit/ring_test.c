@@ -9,6 +9,7 @@
 
 #include <cmocka.h>
 
+#include "base/hash.h"
 #include "base/random.h"
 #include "core/data/ring.h"
 #include "core/placement/layout.h"
@@ -253,6 +254,68 @@ static void test_sites(void **state)
     gr_arena_deinit(&arena);
 }
 
+static uint64_t sum_of_lists(const struct gr_layout *layout)
+{
+    uint64_t sum = 0;
+    for (size_t p = 0; p < layout->partitions; p++)
+        sum += gr_hash64(gr_bytes(&layout->owner[p * layout->n], layout->n * sizeof(uint16_t)), 0);
+    return sum;
+}
+
+// layout-4. The sorted plan makes the moves that the placement has counted.
+static void check_leave(struct gr_arena *arena, const struct gr_layout *now)
+{
+    struct gr_layout next;
+    struct gr_placement placement;
+    struct gr_layout_member member[12];
+    size_t n = now->n, moves = 0;
+    memcpy(member, now->member, now->member_count * sizeof *member);
+    member[0].out = now->member_count > n;
+    assert_int_equal(
+        gr_layout_plan(arena, now, member, now->member_count, now->n, &next, &placement), GR_OK);
+    for (size_t p = 0; p < now->partitions; p++) {
+        const uint16_t *before = &next.before[p * n], *owner = &next.owner[p * n];
+        moves += n;
+        for (size_t i = 0; i < n * n; i++)
+            moves -= owner[i / n] == before[i % n];
+        if (p > 0 && memcmp(before - n, before, n * sizeof *before) == 0)
+            assert_true(*(owner - n) <= *owner);
+    }
+    assert_int_equal(moves, placement.moves);
+}
+
+// The grouped layout has the preference lists of the plan, and one run of partitions for each first owner.
+static void test_grouping(void **state)
+{
+    (void)state;
+    struct gr_card card[12] = {0};
+    for (uint16_t count = 1; count <= GR_COUNT(card); count++) {
+        card[count - 1].weight = 1;
+        snprintf(card[count - 1].name, sizeof card->name, "n%u", count);
+        snprintf(card[count - 1].host, sizeof card->host, "h%u", count % 7);
+        for (uint32_t partitions = 64; partitions <= 1024; partitions *= 2) {
+            struct gr_arena arena = {0};
+            struct gr_placement placement;
+            uint8_t n = (uint8_t)GR_MIN(count, 3);
+            struct gr_layout first = gr_layout_first(&arena, partitions, n, card, count), plan,
+                             next;
+            bool groups = gr_layout_group(&arena, &first, &next);
+            assert_int_equal(groups, count > 1 && partitions > 64);
+            if (groups) {
+                assert_int_equal(
+                    gr_layout_plan(&arena, &first, first.member, count, n, &plan, &placement),
+                    GR_OK);
+                assert_int_equal(sum_of_lists(&next), sum_of_lists(&plan));
+                for (size_t p = 1; p < partitions; p++)
+                    assert_true(next.owner[(p - 1) * n] <= next.owner[p * n]);
+                assert_false(gr_layout_is_scattered(&next));
+                check_leave(&arena, &next);
+            }
+            gr_arena_deinit(&arena);
+        }
+    }
+}
+
 static int nothing_is_left(void **state)
 {
     (void)state;
@@ -269,6 +332,7 @@ int main(void)
         cmocka_unit_test(test_owners),
         cmocka_unit_test(test_fallbacks),
         cmocka_unit_test(test_sites),
+        cmocka_unit_test(test_grouping),
     };
     return cmocka_run_group_tests_name("ring", tests, NULL, nothing_is_left);
 }

@@ -8,6 +8,8 @@
 //       partition's owners before are known for as long as the partition changes hands.
 //   layout-3  Places of sites, racks and hosts are told by their names, a rack's within its site
 //       and a host's within its rack.
+//   layout-4  Neighboring partitions that had the same preference list get their new lists in sorted order.
+//       That changes neither the balance nor the number of moves, and keeps the slot map small.
 //
 // Source: §4.8.1, §6.2. Owns: nothing. Bounds: those of core/placement/layout.h.
 #include "core/placement/layout.h"
@@ -154,6 +156,50 @@ static const struct gr_layout_member *keep_members(struct gr_arena *arena,
     return kept;
 }
 
+// The partitions in the order of their preference lists (a radix sort).
+static const uint32_t *order_by_list(struct gr_arena *arena, const struct gr_layout *layout)
+{
+    uint32_t *order = gr_arena_array(arena, uint32_t, layout->partitions);
+    for (uint32_t p = 0; p < layout->partitions; p++)
+        order[p] = p;
+    for (uint8_t position = layout->n; position-- > 0;) {
+        const uint16_t *owner = layout->owner + position;
+        uint32_t *sorted = gr_arena_array(arena, uint32_t, layout->partitions);
+        uint32_t *next = gr_arena_take_zero(arena, (layout->member_count + 1U) * sizeof *next);
+        for (size_t p = 0; p < layout->partitions; p++)
+            next[owner[p * layout->n] + 1]++;
+        for (uint16_t m = 0; m < layout->member_count; m++)
+            next[m + 1] += next[m];
+        gr_assert(next[layout->member_count] == layout->partitions);
+        for (uint32_t i = 0; i < layout->partitions; i++)
+            sorted[next[owner[(size_t)order[i] * layout->n]]++] = order[i];
+        order = sorted;
+    }
+    return order;
+}
+
+// layout-4. With `all`, the earlier lists do not matter.
+static const uint16_t *sort_lists(struct gr_arena *arena, const struct gr_layout *layout, bool all)
+{
+    size_t n = layout->n, before_n = layout->before_n;
+    uint32_t *first = gr_arena_array(arena, uint32_t, layout->partitions); // of a partition's run
+    uint32_t *taken = gr_arena_take_zero(arena, layout->partitions * sizeof *taken);
+    for (uint32_t p = 0; p < layout->partitions; p++) {
+        const uint16_t *before = &layout->before[p * before_n];
+        bool continues =
+            p > 0 && (all || memcmp(before - before_n, before, before_n * sizeof *before) == 0);
+        first[p] = continues ? first[p - 1] : p;
+    }
+    const uint32_t *order = order_by_list(arena, layout);
+    uint16_t *sorted = gr_arena_array(arena, uint16_t, layout->partitions * n);
+    for (uint32_t i = 0; i < layout->partitions; i++) {
+        uint32_t run = first[order[i]], to = run + taken[run]++;
+        gr_assert(first[to] == run);
+        memcpy(&sorted[to * n], &layout->owner[order[i] * n], n * sizeof *sorted);
+    }
+    return sorted;
+}
+
 enum gr_err gr_layout_plan(struct gr_arena *arena, const struct gr_layout *now,
     const struct gr_layout_member *member, uint16_t count, uint8_t n, struct gr_layout *ret,
     struct gr_placement *ret_placement)
@@ -188,6 +234,7 @@ enum gr_err gr_layout_plan(struct gr_arena *arena, const struct gr_layout *now,
     if (err != GR_OK)
         return err;
     next.owner = owner;
+    next.owner = sort_lists(arena, &next, false);
     next.step = steps_after(arena, now, &next.step_count);
     gr_assert(next.step_count <= GR_LAYOUT_STEPS_MAX);
     gr_assert(next.step[next.step_count - 1].version == next.version);
@@ -228,6 +275,22 @@ bool gr_layout_improve(struct gr_arena *arena, const struct gr_layout *now, stru
     struct sharing was = count_sharing(now, place), is = count_sharing(ret, place);
     return is.sites < was.sites || is.racks < was.racks || is.hosts < was.hosts ||
            (has_weights && placement.moves > 0);
+}
+
+bool gr_layout_is_scattered(const struct gr_layout *now)
+{
+    enum { SMALL_MAP_RANGES = 64 };
+    return now->version == 1 && now->member_count > 1 && now->partitions > SMALL_MAP_RANGES;
+}
+
+bool gr_layout_group(struct gr_arena *arena, const struct gr_layout *now, struct gr_layout *ret)
+{
+    struct gr_placement placement;
+    if (!gr_layout_is_scattered(now) || gr_layout_plan(arena, now, now->member, now->member_count,
+                                            now->n, ret, &placement) != GR_OK)
+        return false;
+    ret->owner = sort_lists(arena, ret, true);
+    return true;
 }
 
 // ---- a node's own view -----------------------------------------------------------------------

@@ -105,6 +105,12 @@ GR_MUST_USE enum gr_err gr_layout_plan(struct gr_arena *arena, const struct gr_l
 // A plan for the same members, as above. False: `now` needs none, because it is a plan itself, or because a
 // plan would neither spread replicas over more sites, racks or hosts, nor apply different weights.
 bool gr_layout_improve(struct gr_arena *arena, const struct gr_layout *now, struct gr_layout *ret);
+// `now` is a first layout in which neighboring partitions have different first owners, and it has so many
+// partitions that this makes the slot map of Redis Cluster clients large.
+bool gr_layout_is_scattered(const struct gr_layout *now);
+// A plan for the same members whose preference lists are sorted, so that equal ones are neighbors.
+// False: `now` is not scattered, or there is no plan.
+bool gr_layout_group(struct gr_arena *arena, const struct gr_layout *now, struct gr_layout *ret);
 // The ring that a node goes by, whose table of members is `member`: all of the layout's must be in
 // it. Who is not in the layout, or out in it, is out. Hosts and sites are those of the layout.
 void gr_layout_ring(const struct gr_layout *layout, const struct gr_member *member, uint16_t count,
