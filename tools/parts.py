@@ -57,7 +57,7 @@ TABLE = [
         "e2e/pipelines e2e/costs e2e/heavy e2e/order e2e/program e2e/secret e2e/slow e2e/unread", "full", SUITE, "e2e"),
     Row("e2e/rolling", "full scale", SUITE, "e2e", releases="0.4.0"),
     Row("e2e/switch", "full scale", SUITE, "e2e", releases="0.4.0 0.3.0", long="--long"),
-    Row("e2e/upgrade e2e/tls_upgrade e2e/join_trust", "full", SUITE, "e2e", releases="0.4.0"),
+    Row("e2e/upgrade e2e/tls_upgrade e2e/join_trust e2e/slot_map", "full", SUITE, "e2e", releases="0.4.0"),
     Row("e2e/released", "full scale", "test/released/run"),
     Row("e2e/backup", "full asan", SUITE, "e2e"),
     Row("e2e/tags", "full scale", SUITE, "frameworks"),

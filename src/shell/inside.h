@@ -291,6 +291,7 @@ struct gr_roster {
     uint64_t reported_ring;            // the digest of the ring under which it said so
     struct gr_announced announced[GR_MEMBERS_MAX];
     bool holds_news[GR_MEMBERS_MAX]; // the node is to be told what it holds
+    bool is_founding;                // the node is not told what others hold (founding-5)
     bool news, any_holds_news;       // for gr_roster_settle
     bool staged_news;
     // gr_layout_improve of `layout`, in its arena. Version 0: it needs no plan.

@@ -57,6 +57,7 @@ enum {
 };
 
 static void on_run(uv_timer_t *timer);
+static void on_grace(uv_timer_t *timer);
 
 // ---- runs ------------------------------------------------------------------------------------
 
@@ -146,13 +147,18 @@ void gr_server_look(struct gr_server *server)
     if (shared->members_noted !=
         shared->members_lost) // it may return before the next periodic look
         gr_face_note_slots(server);
+    bool was_founding = server->roster.is_founding;
     if (server->node == NULL || server->serving || gr_founding_look(server))
         return;
+    if (was_founding) { // founding-5: the node learns only now who holds what
+        server->learning_ms = uv_now(&server->loop);
+        uv_timer_start(&server->grace, on_grace, GRACE_MS, 0);
+    }
     // With so many members up no preference list lacks a quorum. Before that, a node that has just
     // started would refuse what it can do a moment later.
     // A running member without a link would miss this node's claims and published messages.
     bool enough = gr_links_missing(server) <= ring->n - quorum && !gr_links_are_pending(server);
-    bool at_first = uv_now(&server->loop) - server->run_started_ms < GRACE_MS;
+    bool at_first = uv_now(&server->loop) - server->learning_ms < GRACE_MS;
     if ((!enough && gr_links_are_awaited(server)) || !is_known(server, at_first) || !knows_time)
         return;
     server->serving = true;
@@ -260,7 +266,7 @@ static enum gr_err open_run(struct gr_server *server, char *ret_why, size_t why_
     server->storage = storage;
     server->node = node;
     uv_update_time(&server->loop); // The start may have taken long.
-    server->run_started_ms = uv_now(&server->loop);
+    server->run_started_ms = server->learning_ms = uv_now(&server->loop);
     server->run_ending = false;
     gr_log(GR_LOG_INFO, "started incarnation %u of store %016llx",
         (unsigned)(server->this_run >> 32), (unsigned long long)server->datadir.store_id);

@@ -410,9 +410,24 @@ static bool holds_again(struct gr_node *node, uint32_t partition)
     return true;
 }
 
+// transfer-5. The node owned partitions in the first ring, and has never had any data. Reporting that
+// spares a cluster that is founded with its second ring an exchange for each partition and member.
+static bool is_empty_founder(const struct gr_node *node, const struct gr_ring *before)
+{
+    bool is_empty = node->config.blank && before->version == 1, owned = false;
+    for (uint32_t p = 0; p < node->ring->partitions && is_empty; p++) {
+        const struct gr_partition *at = &node->partition[p];
+        is_empty = !at->held && !at->dropping && at->count == 0 && at->clock.count == 0;
+        owned |= gr_ring_position(before, p, node->config.self) >= 0;
+    }
+    return is_empty && owned;
+}
+
 void gr_holder_on_ring(struct gr_node *node, const struct gr_ring *before)
 {
     gr_assert(before->partitions == node->ring->partitions);
+    if (node->ring->version == 2 && is_empty_founder(node, before))
+        node->bare_in = node->ring->version;
     bool some = false, parts = false, holds_more = false;
     uint32_t last = 0, parting = 0;
     for (uint32_t p = 0; p < node->ring->partitions; p++) {

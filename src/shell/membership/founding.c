@@ -7,9 +7,17 @@
 //   founding-2  Every member computes the same bytes for ring 2, so concurrent commits do not conflict.
 //   founding-3  Data is never moved without an operator. Any other cluster keeps ring 1, and reports it as
 //       unplanned.
+//   founding-4  If every member speaks the newest protocol, ring 2 also groups the partitions by their owners,
+//       which keeps the slot map small. A member of 0.4.0 would not wait for that ring.
+//   founding-5  The core learns what other members hold only after this decision. It would otherwise claim the
+//       partitions of ring 1, and each would need a transfer under ring 2.
 //
 // Owns: nothing.
+#include <stdio.h>
+#include <string.h>
+
 #include "shell/inside.h"
+#include "wire/peer/frame.h"
 #include "wire/peer/layout.h"
 
 enum age { NEW, UNKNOWN, OLD };
@@ -30,11 +38,11 @@ static enum age age_of(const struct gr_server *server, uint16_t member)
 }
 
 // founding-2. False: the ring exceeds the size limit of the cluster metadata.
-static bool commit(struct gr_server *server)
+static bool commit(struct gr_server *server, struct gr_layout next)
 {
-    struct gr_layout next = server->roster.planned;
-    const struct gr_layout_step step[] = {
-        next.step[0], {.version = next.version, .what = "planned by labels"}};
+    struct gr_layout_step step[] = {next.step[0], {.version = next.version}};
+    snprintf(step[1].what, sizeof step[1].what, "%s",
+        server->roster.planned.version != 0 ? "planned by labels" : "grouped by owner");
     gr_assert(next.step_count == GR_COUNT(step));
     next.step = step;
     struct gr_writer value;
@@ -48,13 +56,44 @@ static bool commit(struct gr_server *server)
     return fits;
 }
 
-bool gr_founding_look(struct gr_server *server)
+// founding-4. A member without a link may still qualify.
+static bool may_group(const struct gr_server *server)
+{
+    for (uint16_t m = 0; m < server->roster.ring.member_count; m++) {
+        uint8_t version = gr_links_version(server, m);
+        if (!server->roster.ring.member[m].out && version != 0 && version < GR_FRAME_VERSION)
+            return false;
+    }
+    return gr_layout_is_scattered(&server->roster.layout);
+}
+
+static bool must_wait(struct gr_server *server)
 {
     const struct gr_ring *ring = &server->roster.ring;
-    enum age oldest = server->roster.planned.version == 0 ? OLD : NEW;
+    bool groups = may_group(server);
+    enum age oldest = server->roster.planned.version == 0 && !groups ? OLD : NEW;
     for (uint16_t m = 0; m < ring->member_count && oldest != OLD; m++) {
         enum age age = ring->member[m].out ? NEW : age_of(server, m);
         oldest = GR_MAX(oldest, age);
     }
-    return oldest == UNKNOWN || (oldest == NEW && commit(server));
+    if (oldest != NEW)
+        return oldest == UNKNOWN;
+    struct gr_arena arena = {0};
+    struct gr_layout next = server->roster.planned;
+    bool waits =
+        (!groups || gr_layout_group(&arena, &server->roster.layout, &next)) && commit(server, next);
+    gr_arena_deinit(&arena);
+    return waits;
+}
+
+bool gr_founding_look(struct gr_server *server)
+{
+    struct gr_roster *roster = &server->roster;
+    bool waits = must_wait(server);
+    if (roster->is_founding && !waits) { // founding-5
+        roster->is_founding = false;
+        memset(roster->holds_news, true, roster->ring.member_count);
+        roster->any_holds_news = true;
+    }
+    return waits;
 }

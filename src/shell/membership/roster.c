@@ -378,7 +378,7 @@ static void tell_holds(struct gr_server *server, uint16_t place)
         memcpy(announced->address, holdings.cluster_address, sizeof announced->address);
     if (absent)
         holds.ring = gr_node_ring_digest(server->node);
-    if (known || absent)
+    if ((known || absent) && !server->roster.is_founding)
         gr_turn_step(server,
             &(struct gr_event){
                 .type = GR_EVENT_HOLDS, .peer = place, .run = holdings.run, .holds = &holds});
@@ -489,8 +489,11 @@ void gr_roster_begin(struct gr_server *server)
     struct gr_roster *roster = &server->roster;
     memset(roster->held, 0, sizeof roster->held);
     roster->bare_in = 0;
-    for (uint32_t p = 0; p < server->cluster.partitions; p++)
+    roster->is_founding = roster->planned.version != 0 || gr_layout_is_scattered(&roster->layout);
+    for (uint32_t p = 0; p < server->cluster.partitions; p++) {
         roster->held[p / 64] |= (uint64_t)gr_node_held(server->node, p) << (p % 64);
+        roster->is_founding &= !gr_node_held(server->node, p);
+    }
     report_ring(server, gr_node_ring_digest(server->node));
     say_holdings(server);
     memset(roster->holds_news, true, roster->ring.member_count);
