@@ -20,6 +20,10 @@ gr_store_sources = files(
 
 # Debian's librocksdb-dev ships no pkg-config file.
 rocksdb_dep = cc.find_library('rocksdb', has_headers: 'rocksdb/c.h')
+# Its version is only in a C++ header, so this tests for a function that older versions lack.
+if not cc.has_function('rocksdb_disable_manual_compaction', dependencies: rocksdb_dep)
+    error('Gramme needs RocksDB 7.8 or later. See docs/installation.md for the supported systems.')
+endif
 
 # RocksDB's own C++ runtime, for rocksdb_sync.c. The full file name needs no C++ development package.
 cxx_runtime_dep = declare_dependency(link_args: '-l:libstdc++.so.6')
