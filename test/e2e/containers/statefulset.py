@@ -14,6 +14,7 @@ import signal
 import ssl
 import subprocess
 import threading
+from collections.abc import Callable
 from pathlib import Path
 from typing import Any
 
@@ -269,37 +270,55 @@ def roll(cases: Cases, pods: StatefulSet, new_disk: bool, application: Applicati
         replace(cases, pods, ordinal, new_disk, application)
 
 
-def roll_while_down(cases: Cases, pods: StatefulSet, application: Application) -> None:
-    """The script's kubectl passes its arguments to this function, and gets back an exit status and its output."""
+def run_rollout(answer: Callable[[str, int, list[str]], tuple[int, object]]) -> int:
+    """The script's kubectl passes its arguments to `answer`, and gets back an exit status and a line of output."""
     kubectl = Path(temporary_dir(), "kubectl")
-    kubectl.write_text('#!/bin/sh\necho "$*" >&2\nread -r status output\necho "$output"\nexit "$status"\n')
+    kubectl.write_text('#!/bin/sh\necho "$*" >&9\nread -r status output\necho "$output"\nexit "$status"\n')
     kubectl.chmod(0o755)
-    pods.delete(0)
-    deleted = []
-    with subprocess.Popen([f"{ROOT}/packaging/kubernetes/rollout", "-n", NAMESPACE], stdin=subprocess.PIPE, text=True,
-                          stdout=subprocess.DEVNULL, stderr=subprocess.PIPE,
+    with subprocess.Popen(["sh", "-c", 'exec "$@" 9>&1 >/dev/null 2>&1', "sh", f"{ROOT}/packaging/kubernetes/rollout",
+                           "-n", NAMESPACE], stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True,
                           env={"PATH": f"{kubectl.parent}:{os.environ['PATH']}"}) as script:
-        assert script.stderr is not None
-        for line in itertools.islice(script.stderr, 100):
+        assert script.stdout is not None
+        for line in itertools.islice(script.stdout, 100):
             verb, *words = line.removeprefix(f"-n {NAMESPACE} ").split()
-            status, ordinal = 0, int((re.findall(r"gramme-(\d)", line) or [0])[0])
-            if verb == "exec":
-                status = pods.pods[ordinal].exec(*words[2:]).returncode
-            elif verb == "wait":
-                pods.wait_ready(ordinal)
-            elif verb == "delete":
-                deleted.append((ordinal, [pods.probe(each, "startupProbe") for each in pods.pods]))
-                pods.delete(ordinal)
-                application.progress()
-                pods.create(ordinal)
-            if status != 0 and 0 not in pods.pods:
-                pods.create(0)
-            print(status, pods.spec["replicas"] if verb == "get" else "", file=script.stdin, flush=True)
-        if script.stderr.readline():
+            ordinal = int((re.findall(r"gramme-(\d)", line) or [0])[0])
+            print(*answer(verb, ordinal, words), file=script.stdin, flush=True)
+        if script.stdout.readline():
             script.kill()
-    cases.equal((pods.spec["updateStrategy"]["type"], script.returncode, deleted),
-                ("OnDelete", 0, [(ordinal, [200] * 3) for ordinal in (2, 1, 0)]),
+    return script.returncode
+
+
+def roll_while_down(cases: Cases, pods: StatefulSet, application: Application) -> None:
+    deleted: dict[int, list[int]] = {}
+    login: list[str] = []
+
+    def answer(verb: str, ordinal: int, words: list[str]) -> tuple[int, object]:
+        if verb == "get" and words[0] == "pod":
+            return 0, "new" if ordinal in deleted else "old"
+        if verb == "get":
+            return 0, pods.spec["replicas"] if "replicas" in words[-1] else "new"
+        if verb == "exec":
+            done = pods.pods[ordinal].exec(*words[2:], *login)
+            if done.returncode != 0 and 0 not in pods.pods:
+                pods.create(0)
+            return done.returncode, ([line for line in done.stderr.splitlines() if line[:7] == "gramme:"] or [""])[0]
+        if verb == "wait":
+            pods.wait_ready(ordinal)
+        elif verb == "delete":
+            deleted.setdefault(ordinal, []).extend(pods.probe(each, "startupProbe") for each in pods.pods)
+            pods.delete(ordinal)
+            application.progress()
+            pods.create(ordinal)
+        return 0, ""
+
+    pods.delete(0)
+    once = [(ordinal, [200] * 3) for ordinal in (2, 1, 0)]
+    cases.equal((pods.spec["updateStrategy"]["type"], run_rollout(answer), list(deleted.items())),
+                ("OnDelete", 0, once),
                 "a rollout that begins while pod 0 is down deletes each pod only while all three serve")
+    cases.equal((run_rollout(answer), list(deleted.items())), (0, once), "a repeated rollout deletes no pod")
+    login += ["--user", "nobody"]
+    cases.equal(run_rollout(answer), 1, "a failed login ends the rollout")
 
 
 def rotate_secret(cases: Cases, pods: StatefulSet, application: Application) -> None:
