@@ -17,7 +17,8 @@ static bool shake_hands(struct gr_socket *socket, const char *ca)
     if (context == NULL) {
         signal(SIGPIPE, SIG_IGN);
         context = SSL_CTX_new(TLS_client_method());
-        if (context == NULL || !SSL_CTX_load_verify_file(context, ca))
+        if (context == NULL || !SSL_CTX_load_verify_file(context, ca) ||
+            !SSL_CTX_set1_groups_list(context, "X25519"))
             return false;
         SSL_CTX_set_verify(context, SSL_VERIFY_PEER, NULL);
         SSL_CTX_set_mode(context, SSL_MODE_ENABLE_PARTIAL_WRITE);
