@@ -95,17 +95,6 @@ static void test_n(void **state)
     assert_string_equal(staged.what, "join n5, N to 5, N to 1");
 }
 
-static struct gr_staged decoded(const struct gr_staged *staged)
-{
-    struct gr_writer out;
-    struct gr_staged ret = {0};
-    gr_writer_init(&out, GR_FACT_BYTES_MAX);
-    gr_staged_encode(&out, staged);
-    assert_int_equal(gr_staged_decode(gr_writer_bytes(&out), &arena, &ret), GR_OK);
-    gr_writer_deinit(&out);
-    return ret;
-}
-
 // They survive the encoding, and the merge of two plans in either order.
 static void test_quorums_and_removed_store(void **state)
 {
@@ -116,11 +105,11 @@ static void test_quorums_and_removed_store(void **state)
     assert_string_equal(quorums.what, "N to 2 and R to 1 and W to 2");
     assert_int_equal(gr_stage_n(&quorums, 2, 1, 2, &removal), GR_STAGE_UNCHANGED);
     assert_int_equal(gr_stage_change(&arena, &begun, &remove, &removal), GR_STAGE_OK);
-    struct gr_sheet sheet[] = {{1, decoded(&quorums)}, {1, decoded(&removal)}}, both;
+    struct gr_sheet sheet[] = {{1, told(&quorums)}, {1, told(&removal)}}, both;
     for (int first = 0; first < 2; first++) {
         assert_int_equal(gr_stage_meet(&arena, &layout, &sheet[first], true, &sheet[!first], &both),
             GR_STAGE_OK);
-        struct gr_staged merged = decoded(&both.staged);
+        struct gr_staged merged = told(&both.staged);
         assert_true(merged.n == 2 && merged.r == 1 && merged.w == 2);
         for (uint16_t i = 0; i < merged.member_count; i++)
             assert_int_equal(

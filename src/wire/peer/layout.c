@@ -373,6 +373,7 @@ static struct gr_layout_member *read_members(
             gr_reader_fail(in);
         member->out = (flags & FLAG_OUT) != 0;
         member->gone = (flags & FLAG_GONE) != 0;
+        member->store = 0;
     }
     return list;
 }
@@ -544,6 +545,8 @@ static bool is_staged(const struct gr_staged *staged)
 }
 
 // R, W and the stores to remove follow the members only if one of them is set (GR_SPOKEN_PLAN).
+enum { HAS_TAIL = 0x80 }; // in the byte of N
+
 static bool has_tail(const struct gr_staged *staged)
 {
     bool has = staged->r != 0 || staged->w != 0;
@@ -558,7 +561,7 @@ void gr_staged_encode(struct gr_writer *out, const struct gr_staged *staged)
     size_t start = begin(out);
     gr_write_u64(out, staged->parent);
     write_text(out, staged->what);
-    gr_write_u8(out, staged->n);
+    gr_write_u8(out, (uint8_t)(staged->n | (has_tail(staged) ? HAS_TAIL : 0)));
     gr_write_u16(out, staged->member_count);
     write_members(out, staged->member, staged->member_count);
     if (has_tail(staged)) {
@@ -576,13 +579,14 @@ enum gr_err gr_staged_decode(struct gr_bytes bytes, struct gr_arena *arena, stru
     struct gr_reader in = reader_of(bytes);
     struct gr_staged staged = {.parent = gr_read_u64(&in)};
     read_text(&in, staged.what, sizeof staged.what);
-    staged.n = gr_read_u8(&in);
+    uint8_t n = gr_read_u8(&in);
+    staged.n = n & (HAS_TAIL - 1);
     staged.member_count = gr_read_u16(&in);
     if (in.bad || !is_staged(&staged))
         return GR_ERR_MALFORMED;
     struct gr_layout_member *member = read_members(&in, arena, staged.member_count);
     staged.member = member;
-    if (!in.bad && !gr_reader_done(&in)) {
+    if (!in.bad && (n & HAS_TAIL)) {
         staged.r = gr_read_u8(&in);
         staged.w = gr_read_u8(&in);
         for (uint16_t i = 0; i < staged.member_count; i++)
