@@ -19,6 +19,7 @@
 //      step       u64 version | u64 hash, but not of the last: it would be that of the value itself
 //                 | u64 ms since 1970 | text by, what
 //      staged     u64 parent | text what | u8 N | u16 members | each member
+//                 | if N has the bit 0x80: u8 R | u8 W | u64 store of each member that is gone
 //      lost       its step, with the hash | u64 version and u64 hash of what took its place
 //      ban        the name of the member that had the store, for people
 //
