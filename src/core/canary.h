@@ -219,6 +219,7 @@
     X(BATCH_BLIND, "batch-blind", "unit/get_batch sim/keys", "a peer confirms a batched read without comparing") \
     X(EXPIRY_ROW_DROPPED, "expiry-row-dropped", "unit/expiry_index sim/keys", "an early expiry row is deleted and not replaced") \
     X(SHORTER_TTL_UNINDEXED, "shorter-ttl-unindexed", "unit/expiry_index sim/keys", "a shortened TTL gets no expiry row") \
+    X(CACHE_HOLES, "cache-holes", "unit/cache", "the cache frees the small entry of a removed key at once") \
     X(EVICTED_ABSENT, "evicted-absent", "unit/cache sim/keys", "a key that was evicted from the cache counts as absent") \
     X(LAG_QUORUM, "lag-quorum", "unit/lag sim/keys", "one other replica is enough to measure the lag") \
     X(LAG_OWNERS_ONLY, "lag-owners-only", "sim/members", "former holders are not polled") \

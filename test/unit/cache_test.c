@@ -81,6 +81,22 @@ static void evicted_keys(void)
             "a key that did not fit into the cache at startup is found");
 }
 
+// cache-6.
+static void removed_keys(void)
+{
+    trio_config(A)->cache_keys_percent = 0;
+    restart_with(1 << 20);
+    trio_expect(A, "SETRANGE small 99 x", "100");
+    size_t bytes = gr_node_stats(trio_node(A)).cache_bytes;
+    trio_expect(A, "SETRANGE large 999 x", "1000");
+    trio_expect(A, "DEL large", "1");
+    trio_check(gr_node_stats(trio_node(A)).cache_bytes < bytes + 100, "a large entry is freed");
+    bytes = gr_node_stats(trio_node(A)).cache_bytes;
+    trio_expect(A, "DEL small", "1");
+    trio_check(gr_node_stats(trio_node(A)).cache_bytes == bytes, "a small one keeps its size");
+    trio_expect(A, "GET small", "nil");
+}
+
 int main(void)
 {
     static const struct trio_story stories[] = {
@@ -88,6 +104,7 @@ int main(void)
         {"values are evicted before metadata", values_leave_first, 2, {0}},
         {"absent keys cost no memory and no read", absent_keys, 2, {0}},
         {"evicted keys are read from the store", evicted_keys, 1, {GR_CANARY_EVICTED_ABSENT}},
+        {"removed keys leave no holes", removed_keys, 2, {GR_CANARY_CACHE_HOLES}},
     };
     return trio_tell(stories, GR_COUNT(stories));
 }

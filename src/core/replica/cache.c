@@ -16,6 +16,8 @@
 //   cache-4  A paged key is not cached. A write needs its page table, which an entry does not have.
 //   cache-5  Eviction frees many entries at once. An allocator gives a block that was just freed to the next entry,
 //       so with single evictions it could never empty a page. A shrinking size class would keep all its memory.
+//   cache-6  The entry of an absent key keeps a small allocation until it is evicted. A dropped partition would otherwise
+//       leave holes in all pages. Large entries cannot use those, and would add their size to the process.
 //
 // Both kinds of eviction use the second-chance (CLOCK) algorithm of Corbato, 1968. One walks the
 // list of large entries, and the other the buckets of the hash map.
@@ -231,7 +233,9 @@ static void store(struct gr_node *node, struct entry *old, const struct gr_key *
         gr_assert(size <= room);
         bool large = known && value_bytes > SMALL_BYTES;
         size_t bytes = entry_bytes(key, large, size);
-        bool fits = old != NULL && old->bytes == bytes && old->large == large;
+        bool stays = absent && GR_RULE(node, CACHE_HOLES); // cache-6
+        bool fits = old != NULL && old->large == large &&
+                    (old->bytes == bytes || (stays && old->bytes > bytes));
         entry = fits ? old : add(&node->cache, key, bytes, large);
         entry->fingerprint = 0;
         entry->placeholder = !known;
