@@ -589,6 +589,7 @@ struct gr_server {
     bool grace_said;   // what it waits for
     uv_timer_t stop;   // while stopping: looks whether all is done
     uint64_t started_ms, stop_ms, drain_ms, looked_ms;
+    uint64_t memtable_bytes;
     uint64_t moved; // MOVED replies so far, at the last look (shutdown-3)
     bool stopping, stopped;
     bool unsynced; // the final sync has failed, or the store had failed before

@@ -233,7 +233,7 @@ static enum gr_err open_run(struct gr_server *server, char *ret_why, size_t why_
         .engine = gr_store_engine_named(gr_config_text(server->config, GR_SETTING_ENGINE)),
         .dir = server->datadir.store_path,
         .cache_bytes = (uint64_t)gr_config_number(server->config, GR_SETTING_CACHE),
-        .buffer_bytes = gr_machine_memtables(gr_machine_memory("")),
+        .buffer_bytes = server->memtable_bytes,
         .reserve_bytes = server->space.reserve,
         .is_narrow = gr_space_is_narrow(server),
         .table_files = server->space.table_files,
@@ -513,6 +513,9 @@ static void on_second(uv_timer_t *timer)
     gr_trust_look(server);
     gr_logins_look(server);
     gr_audit_look(server);
+    gr_machine_limit_huge_pages(
+        (uint64_t)gr_config_number(server->config, GR_SETTING_HEADER_CACHE) +
+        (uint64_t)gr_config_number(server->config, GR_SETTING_CACHE) + server->memtable_bytes);
 }
 
 // ---- starting --------------------------------------------------------------------------------
@@ -536,6 +539,7 @@ static void init_loop(struct gr_server *server)
         server->signal[i].data = server;
         gr_assert(uv_signal_start(&server->signal[i], on_signal, numbers[i]) == 0);
     }
+    server->memtable_bytes = gr_machine_memtables(gr_machine_memory(""));
     init_timer(server, &server->second);
     init_timer(server, &server->run);
     init_timer(server, &server->grace);

@@ -7,6 +7,7 @@
 #include <stdint.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <sys/prctl.h>
 #include <sys/stat.h>
 #include <unistd.h>
 #include <uv.h>
@@ -87,6 +88,18 @@ static void test_memtables(void **state)
         assert_int_equal(gr_machine_memtables(mib[i][0] << 20), mib[i][1] << 20);
 }
 
+static void test_huge_pages_end_at_the_limit(void **state)
+{
+    (void)state;
+    assert_int_equal(prctl(PR_SET_THP_DISABLE, 0, 0, 0, 0), 0);
+    uint64_t resident = gr_machine_resident_bytes();
+    assert_true(resident > 0);
+    gr_machine_limit_huge_pages(resident + (1 << 30));
+    assert_int_equal(prctl(PR_GET_THP_DISABLE, 0, 0, 0, 0), 0);
+    gr_machine_limit_huge_pages(resident / 2);
+    assert_int_equal(prctl(PR_GET_THP_DISABLE, 0, 0, 0, 0), 1);
+}
+
 static int drop(const char *path, const struct stat *status, int type, struct FTW *at)
 {
     (void)status;
@@ -100,7 +113,8 @@ int main(void)
     if (mkdtemp(root) == NULL)
         return 1;
     const struct CMUnitTest tests[] = {cmocka_unit_test(test_least_limit_counts),
-        cmocka_unit_test(test_cpu_quotas), cmocka_unit_test(test_memtables)};
+        cmocka_unit_test(test_cpu_quotas), cmocka_unit_test(test_memtables),
+        cmocka_unit_test(test_huge_pages_end_at_the_limit)};
     int failed = cmocka_run_group_tests(tests, NULL, NULL);
     return nftw(root, drop, 8, FTW_DEPTH | FTW_PHYS) != 0 || failed != 0;
 }

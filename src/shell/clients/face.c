@@ -1,5 +1,4 @@
 // What the Redis face asks of its host: time, the ring, settings, numbers, and cutting links.
-#include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -10,6 +9,7 @@
 #include "shell/membership/switch.h"
 #include "shell/os/file.h"
 #include "shell/os/log.h"
+#include "shell/os/machine.h"
 #include "shell/os/volume.h"
 
 static void submit(void *host, struct gr_redis *session, const struct gr_request *request)
@@ -161,19 +161,6 @@ static void warn(void *host, const char *text)
     gr_log_private(GR_LOG_WARN, "%s", text);
 }
 
-// Bytes of this process that are in memory; 0 when the system does not say.
-static uint64_t resident_bytes(void)
-{
-    uint64_t pages = 0;
-    FILE *file = fopen("/proc/self/statm", "re");
-    if (file == NULL)
-        return 0;
-    if (fscanf(file, "%*u %" SCNu64, &pages) != 1)
-        pages = 0;
-    fclose(file);
-    return pages * (uint64_t)sysconf(_SC_PAGESIZE);
-}
-
 void gr_face_note_slots(struct gr_server *server)
 {
     struct gr_redis_host host = gr_face_host(server);
@@ -296,7 +283,7 @@ static void info(void *host, struct gr_metrics *ret_info)
         .commands_total = gr_clients_commands(server),
         .bytes_in_total = server->pool.bytes_in,
         .bytes_out_total = server->pool.bytes_out,
-        .memory_bytes = resident_bytes(),
+        .memory_bytes = gr_machine_resident_bytes(),
         .request_load = request_load(host),
         .commands_per_s = server->clients.commands_per_s,
         .syncs = syncs(host),

@@ -9,6 +9,7 @@
 #include <sched.h>
 #include <stdio.h>
 #include <string.h>
+#include <sys/prctl.h>
 #include <sys/resource.h>
 #include <time.h>
 #include <uv.h>
@@ -157,6 +158,19 @@ struct gr_instant gr_machine_now(void)
     struct timespec now;
     clock_gettime(CLOCK_BOOTTIME, &now);
     return (struct gr_instant){(int64_t)now.tv_sec * 1000000000 + now.tv_nsec};
+}
+
+uint64_t gr_machine_resident_bytes(void)
+{
+    size_t bytes;
+    return uv_resident_set_memory(&bytes) == 0 ? bytes : 0;
+}
+
+// The kernel joins small pages into huge ones, and thereby refills the gaps that the allocator has returned to it.
+void gr_machine_limit_huge_pages(uint64_t bytes)
+{
+    if (prctl(PR_GET_THP_DISABLE, 0, 0, 0, 0) == 0 && gr_machine_resident_bytes() >= bytes)
+        (void)prctl(PR_SET_THP_DISABLE, 1, 0, 0, 0);
 }
 
 uint64_t gr_machine_written_bytes(void)

@@ -29,6 +29,11 @@ void gr_machine_helper_worked(struct gr_helper_thread *helper, bool has_backlog)
 // Unlike the event loop's clock, it continues while the machine is suspended (lag-4).
 struct gr_instant gr_machine_now(void);
 
+// Of this process; 0 if the system does not say.
+uint64_t gr_machine_resident_bytes(void);
+// Once the resident size has reached `bytes`, the process gets no further huge pages. It keeps those that it has.
+void gr_machine_limit_huge_pages(uint64_t bytes);
+
 // That this process has written to block devices.
 uint64_t gr_machine_written_bytes(void);
 
