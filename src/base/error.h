@@ -55,6 +55,14 @@ enum gr_err {
     GR_ERR_DIVERGED = 46,         // the replicas of a paged key differ too much, or keep changing
     GR_ERR_LIMIT_LIST = 47,       // a list
     GR_ERR_LIMIT_READ = 48,       // the values that a read names
+    GR_ERR_STRICT_QUORUM = 49,    // no majority of a strict key's owners; nothing was done
+    GR_ERR_STRICT_UNKNOWN = 50,   // a strict write takes effect once or never
+    GR_ERR_STRICT_CLOSED = 51,    // the key is becoming strict, or ordinary again
+    GR_ERR_STRICT_LOST = 52,      // the partition refuses until the operator accepts the loss
+    GR_ERR_NOT_COORDINATOR = 53,  // another node coordinates the partition's strict keys
+    GR_ERR_LIMIT_STRICT = 54,     // a strict commit over 2 MiB
+    GR_ERR_STRICT_TICKET = 55,    // an idempotency token for a strict key
+    GR_ERR_STRICT_FLUSH = 56,     // a flush has deleted only some keys
     GR_ERR_COUNT
 };
 

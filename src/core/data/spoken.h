@@ -22,6 +22,7 @@ enum {
     GR_SPOKEN_TOUCH = 8,   // a TTL update is sent without its value
     GR_SPOKEN_PLAN = 8,    // a staged plan has R, W and the stores to remove
     GR_SPOKEN_RELAY = 8,   // published messages pass through a third node
+    GR_SPOKEN_STRICT = 8,  // strict keys
 };
 
 #endif
