@@ -59,6 +59,15 @@ enum gr_call_flag {
     /* A transaction that has locks here. */                                                       \
     X(LOCK_HOLDER, GR_CALL_TRACKS, 0, NULL,                                                        \
         gr_locks_on_unreachable, gr_locks_on_unreachable, gr_locks_timer)                          \
+    /* A command on a strict key at its coordinator. */                                            \
+    X(STRICT, 0, 0, NULL, ignore, ignore, gr_strict_task_timer)                                    \
+    /* A read of a strict key that waits for its route. */                                         \
+    X(STRICT_READ, GR_CALL_TRACKS, 0, NULL, ignore, ignore, no_timer)                              \
+    /* The flush of a bucket with strict keys. */                                                  \
+    X(STRICT_FLUSH, GR_CALL_TRACKS, 0, NULL, ignore, ignore, gr_strict_flush_timer)                \
+    /* A strict write on its way to the replicas. Its term has the timer until it is settled. */   \
+    X(DELIVERY, GR_CALL_TRACKS | GR_CALL_LISTENS, ANSWER(ACK), gr_delivery_on_ack,                 \
+        ignore, ignore, gr_call_free)                                                              \
     /* Increments that are executed as one. At its timer, no more acknowledgements are             \
        expected. */                                                                                \
     X(INCREMENTS, GR_CALL_TRACKS | GR_CALL_LISTENS, 0, NULL, ignore, ignore, gr_call_free)

@@ -7,6 +7,7 @@
 //   placement/  who should hold what, and who holds it                            §4.3, §4.9, §6.2
 //   replica/    what a holder does with one key, and with its part of the store   §4.4, §5, §6.1
 //   request/    what a client asks, from where it lands to the answer             §4.5, §4.6, §5
+//   strict/     how a majority agrees on the writes of strict keys
 //   command/    commands and transactions at a key's coordinator                  §4.5
 //   repair/     how replicas become equal without anybody asking                  §4.7
 //   handover/   how partitions change hands                                       §4.9
@@ -42,6 +43,9 @@ struct gr_coordination {
     uint16_t claimant; // the latest peer that has sent a claim
     uint16_t decliner; // route-11. It has declined a claim, and may be this node.
     struct gr_instant declined_until;
+    uint32_t strict_locks; // of `locks`
+    uint16_t leader;       // strict_search-1,
+    struct gr_instant leads_until;
 };
 
 struct gr_partition {
@@ -117,6 +121,8 @@ enum gr_timer_kind {
     GR_TIMER_PENDING,
     GR_TIMER_LOCK,
     GR_TIMER_HEALTH,
+    GR_TIMER_TERM,
+    GR_TIMER_UPKEEP,
     GR_TIMER_HORIZON,
 };
 
@@ -135,6 +141,7 @@ struct gr_horizon {
     uint64_t compared; // likewise, as a peer may have assumed in a comparison
     uint64_t has;      // as the next word says, once the write `has_at` is durable; 0: nothing
     uint64_t has_at;
+    uint64_t patterns, cutoff; // as in struct gr_word
     struct gr_timer timer;
 };
 
@@ -282,6 +289,9 @@ struct gr_node {
     struct gr_board *board;
     struct gr_repair *repair;
     struct gr_handover *handover;
+    struct gr_patterns patterns;  // of strict keys
+    struct gr_strict *strict;     // NULL until it is needed
+    struct gr_map strict_commits; // command/strict/strict_commit.c
 };
 
 // cleanup-4. The job has new work.

@@ -3,6 +3,7 @@
 // Owns: nothing. See node.c.
 #include "core/command/command.h"
 #include "core/handover/handover.h"
+#include "core/strict/strict.h"
 
 struct gr_node_config gr_node_config_default(void)
 {
@@ -58,6 +59,11 @@ static void begin_trees(struct gr_node *node)
     }
 }
 
+static bool next_strict_exchange(struct gr_node *node, uint16_t *ret_peer, uint32_t *ret_partition)
+{
+    return gr_upkeep_next_exchange(node, gr_flow_may_start, ret_peer, ret_partition);
+}
+
 struct gr_node *gr_node_new(const struct gr_node_config *config)
 {
     const struct gr_ring *ring = config->ring;
@@ -98,6 +104,7 @@ struct gr_node *gr_node_new(const struct gr_node_config *config)
     gr_handover_init(node);
     gr_schedule_add_source(node, gr_job_next);
     gr_lag_init(node);
+    gr_schedule_add_source(node, next_strict_exchange);
     begin_trees(node);
     for (uint32_t p = 0; config->blank && config->cache_keys_percent > 0 && p < ring->partitions;
          p++)
@@ -116,6 +123,8 @@ static void free_call(struct gr_node *node, struct gr_call *call)
 void gr_node_free(struct gr_node *node)
 {
     gr_assert(node->sink == NULL);
+    gr_strict_deinit(node);
+    gr_strict_commits_deinit(node);
     gr_transactions_deinit(node);
     gr_groups_deinit(node);
     gr_locks_deinit(node);

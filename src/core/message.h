@@ -4,6 +4,7 @@
 
 #include "core/data/floor.h"
 #include "core/data/merkle.h"
+#include "core/data/strict/ballot.h"
 #include "core/message_table.h"
 #include "core/request.h"
 
@@ -84,10 +85,16 @@ struct gr_command {
     bool counted;              // LOCK: the number of elements must be exact
     bool bare;                 // LOCK: the elements of a paged key need no values
     bool keeps_lock;           // COMMIT
-    bool fails_over;        // RUN, LOCK: the sender has skipped an owner that has failed (claim-5)
-    bool accepts_full;      // RUN, LOCK: a coordinator below its disk reserve will do (route-9)
-    bool insists;           // RUN, LOCK: no rival may decline the claim (route-11)
-    bool degraded;          // LOCK: the read may be degraded; COMMIT: it was
+    bool fails_over;   // RUN, LOCK: the sender has skipped an owner that has failed (claim-5)
+    bool accepts_full; // RUN, LOCK: a coordinator below its disk reserve will do (route-9)
+    bool insists;      // RUN, LOCK: no rival may decline the claim (route-11)
+    bool degraded;     // LOCK: the read may be degraded; COMMIT: it was
+    // The key is strict (strict/strict.h). The fields up to `parts` are only used then.
+    bool linearizable;
+    bool peeks : 1;         // LOCK: it only reads (strict_request-2)
+    bool is_urgent : 1;     // RUN, LOCK: election-5
+    unsigned bid : 2;       // RUN, LOCK: enum gr_bid
+    uint32_t parts;         // COMMIT: strict_commit-1
     int64_t time_us;        // COMMIT: the latest value of TIME, or 0 (transaction-10)
     struct gr_record draft; // COMMIT (data/draft.h)
     // RUN, LOCK: the sender's replica, filled and without values (route-6), or NULL. It is not copied.
@@ -111,6 +118,8 @@ struct gr_scope gr_command_scope(const struct gr_command *command);
 struct gr_lock_grant {
     struct gr_record state; // filled, with values; may be a part
     struct gr_pen pen;      // with which the transaction increments this key
+    uint64_t term;          // of a strict key: gr_term_id; otherwise 0
+    struct gr_wall now;     // of a strict key: the time at which it had not expired
     // Never sent.
     uint16_t coordinator;
     bool local;
@@ -167,6 +176,8 @@ struct gr_message {
         uint64_t ring; // a digest
         const struct gr_command *command;
         const struct gr_result *result;
+        const struct gr_ballot *ballot;
+        const struct gr_vote_reply *vote;
         uint64_t ticket;
         uint32_t idle_ms; // claim-7
         struct gr_check check;

@@ -136,7 +136,13 @@
     /* Asks for the receiver's clocks in the exchange `id`. */                                     \
     X(TRIM, 49, "trim", GR_SPOKEN_STREAM, gr_trim_on_message, nothing, NONE)                       \
     /* partition, and two clocks: the sender's snapshot, and its present one. */                   \
-    X(SEEN, 50, "seen", GR_SPOKEN_STREAM, gr_trim_on_message, join, NONE)
+    X(SEEN, 50, "seen", GR_SPOKEN_STREAM, gr_trim_on_message, join, NONE)                          \
+    /* Asks a voter of strict keys: partition, ballot. */                                          \
+    X(BALLOT, 51, "ballot", GR_SPOKEN_STRICT, gr_upkeep_on_ballot, ballot, NONE)                   \
+    /* status, partition, vote. */                                                                 \
+    X(VOTE, 52, "vote", GR_SPOKEN_STRICT, gr_electors_on_vote, vote, STATUS)                       \
+    /* A FLOOR of a bucket with strict keys: hash (flush-5). */                                    \
+    X(FLOOR_IF, 53, "floor-if", GR_SPOKEN_STRICT, gr_flush_on_message, floor_if, NONE)
 // clang-format on
 
 #define GR_MESSAGE_TYPE(symbol, number, ...) GR_MSG_##symbol = (number),

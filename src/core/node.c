@@ -22,6 +22,7 @@
 #include "core/command/command.h"
 #include "core/handlers.h"
 #include "core/handover/handover.h"
+#include "core/strict/strict.h"
 
 enum { AWAY_NS = 50 * 1000000 };
 
@@ -77,6 +78,8 @@ static void on_request(struct gr_node *node, const struct gr_request *asked)
     struct gr_asker asker = gr_asker_client(node, &request);
     gr_request_count(node, &asker);
     gr_transaction_note_time(node, request.transaction.time_us);
+    if (node->patterns.count > 0)
+        gr_strict_adapt(node, &request);
     gr_group_request(node, &asker, &request);
 }
 
@@ -95,7 +98,7 @@ static void on_message(struct gr_node *node, uint16_t peer, const struct gr_mess
     gr_node_adopt_hybrid(node, message->hybrid);
     gr_node_count_given(node, message, false);
     if (message->floors.count > 0) // floors-2
-        gr_floors_raise(node, &message->floors, message->type == GR_MSG_FLOOR);
+        gr_flush_take_floors(node, message);
     if (message->piece_total > 0)
         gr_pieces_on_message(node, peer, message, gr_message_handlers[message->type]);
     else if (gr_message_since(message->type) <= node->config.spoken)
@@ -209,6 +212,7 @@ static void begin(struct gr_node *node)
     gr_hint_on_ring(node);
     gr_transfer_soon(node);
     gr_horizon_look(node);
+    gr_upkeep_soon(node);
 }
 
 static void on_timer(struct gr_node *node, struct gr_timer *timer)
@@ -273,6 +277,12 @@ static void on_timer(struct gr_node *node, struct gr_timer *timer)
     case GR_TIMER_HEALTH:
         on_health_timer(node);
         break;
+    case GR_TIMER_TERM:
+        gr_term_timer(node, timer);
+        break;
+    case GR_TIMER_UPKEEP:
+        gr_upkeep_timer(node);
+        break;
     case GR_TIMER_HORIZON:
         gr_horizon_look(node);
         break;
@@ -294,6 +304,8 @@ static void go_to(struct gr_node *node)
         gr_compare_soon(node);
     if (called >> GR_TIMER_TRANSFER & 1)
         gr_transfer_soon(node);
+    if (called >> GR_TIMER_SCHEDULE & 1)
+        gr_schedule_at(node, node->now);
 }
 
 static void on_store(struct gr_node *node, enum gr_err status)
@@ -375,6 +387,61 @@ static void on_read_done(struct gr_node *node, const struct gr_event *event)
     gr_replica_on_read(node, event);
 }
 
+// The events that change what the node knows of itself and the cluster.
+static void take_change(struct gr_node *node, const struct gr_event *event)
+{
+    switch (event->type) {
+    case GR_EVENT_STORE:
+        on_store(node, event->status);
+        break;
+    case GR_EVENT_REPAIR:
+        gr_job_on_ask(node, &event->repair);
+        break;
+    case GR_EVENT_RING:
+        gr_adopt_ring(node, event->ring);
+        gr_upkeep_soon(node);
+        break;
+    case GR_EVENT_HOLDS:
+        on_holds(node, event);
+        break;
+    case GR_EVENT_AGREED:
+        gr_adopt_agreed(node, event);
+        break;
+    case GR_EVENT_TIMEOUTS:
+        gr_adopt_timeouts(node, event->timeouts);
+        break;
+    case GR_EVENT_SPOKEN:
+        gr_adopt_spoken(node, event->spoken);
+        break;
+    case GR_EVENT_WORD:
+        gr_horizon_on_word(node, event->peer, event->word);
+        break;
+    case GR_EVENT_CALLED:
+        gr_horizon_on_called(node, event->number, event->actor);
+        break;
+    case GR_EVENT_SERVICE:
+        on_service(node, event->service);
+        break;
+    case GR_EVENT_DETECTOR:
+        gr_missed_on_detector(node, event->peer, !event->up);
+        break;
+    case GR_EVENT_PATTERNS:
+        gr_node_load_patterns(node, event->patterns);
+        break;
+    case GR_EVENT_OLD_COPY:
+        gr_upkeep_on_old_copy(node);
+        break;
+    case GR_EVENT_ACCEPT_LOSS:
+        gr_upkeep_on_accept_loss(node);
+        break;
+    case GR_EVENT_SPACE:
+        on_space(node, event->status, event->refuses_rewrites);
+        break;
+    default:
+        gr_unreachable("take has the other events");
+    }
+}
+
 static void take(struct gr_node *node, const struct gr_event *event)
 {
     switch (event->type) {
@@ -401,6 +468,8 @@ static void take(struct gr_node *node, const struct gr_event *event)
         note_stored(node, event->number);
         time_write(node, &node->health.sync, event->number);
         gr_replica_on_synced(node, event->number);
+        if (node->strict != NULL)
+            gr_voter_on_synced(node);
         gr_tidy(node);
         break;
     case GR_EVENT_LINK:
@@ -409,42 +478,8 @@ static void take(struct gr_node *node, const struct gr_event *event)
     case GR_EVENT_MOVES:
         on_moves(node, event->peer);
         break;
-    case GR_EVENT_STORE:
-        on_store(node, event->status);
-        break;
-    case GR_EVENT_REPAIR:
-        gr_job_on_ask(node, &event->repair);
-        break;
-    case GR_EVENT_RING:
-        gr_adopt_ring(node, event->ring);
-        break;
-    case GR_EVENT_HOLDS:
-        on_holds(node, event);
-        break;
-    case GR_EVENT_AGREED:
-        gr_adopt_agreed(node, event);
-        break;
-    case GR_EVENT_TIMEOUTS:
-        gr_adopt_timeouts(node, event->timeouts);
-        break;
-    case GR_EVENT_SPOKEN:
-        gr_adopt_spoken(node, event->spoken);
-        break;
-    case GR_EVENT_WORD:
-        gr_horizon_on_word(node, event->peer, event->word);
-        break;
-    case GR_EVENT_CALLED:
-        gr_horizon_on_called(node, event->number, event->actor);
-        break;
-    case GR_EVENT_SERVICE:
-        on_service(node, event->service);
-        break;
-    case GR_EVENT_DETECTOR:
-        gr_missed_on_detector(node, event->peer, !event->up);
-        break;
-    case GR_EVENT_SPACE:
-        on_space(node, event->status, event->refuses_rewrites);
-        break;
+    default:
+        take_change(node, event);
     }
 }
 

@@ -25,6 +25,7 @@
 #include "core/canary.h"
 #include "core/data/keyspace.h"
 #include "core/data/merkle.h"
+#include "core/data/strict/patterns.h"
 #include "core/message.h"
 #include "core/progress.h"
 #include "core/throttle.h"
@@ -47,6 +48,7 @@ struct gr_node_config {
     const struct gr_ring *ring; // the first one; outlives the node, or the next GR_EVENT_RING
     bool newcomer;              // only what is loaded is held; else all that the ring gives to whom
     bool blank;                 // its store was made just now: there is nothing to be read
+    bool is_volatile;           // its store is in memory (restart-3)
     // What the cluster has agreed on, and may change (GR_EVENT_AGREED): R and W of requests that do
     // not say otherwise, and
     uint8_t r, w;
@@ -129,6 +131,9 @@ struct gr_word {
     uint64_t done; // nothing that was written by an actor numbered up to this is left to be said
     uint64_t has;  // its disk has all that the other owners of its partitions had of those up to
                    // this, when all were done
+    // Since peer protocol 8 (strict/closing.c).
+    uint64_t patterns; // the digest of those that it has saved; 0: there are none
+    uint64_t cutoff;   // not 0: no actor above it that the member knows has written a closed key
 };
 
 enum gr_event_type {
@@ -153,8 +158,11 @@ enum gr_event_type {
                       // `actor`
     GR_EVENT_SERVICE, // the node's `service` has changed
     GR_EVENT_SPACE,   // the disk is below its reserve (`status` GR_ERR_NO_SPACE), or not any more
-    GR_EVENT_DETECTOR, // the failure detector reports `peer` as down, or as `up`
-    GR_EVENT_TIMEOUTS, // the operator has changed this node's `timeouts`
+    GR_EVENT_DETECTOR,    // the failure detector reports `peer` as down, or as `up`
+    GR_EVENT_TIMEOUTS,    // the operator has changed this node's `timeouts`
+    GR_EVENT_PATTERNS,    // the host has saved `patterns`, which replace all earlier ones
+    GR_EVENT_OLD_COPY,    // the store has turned out to be an old copy of itself (voter-3)
+    GR_EVENT_ACCEPT_LOSS, // the operator restarts the partitions that refuse, on all members
 };
 
 // The settings of a node that can change while it runs.
@@ -191,6 +199,7 @@ struct gr_event {
     union {
         const struct gr_word *word;         // WORD
         const struct gr_timeouts *timeouts; // TIMEOUTS
+        const struct gr_patterns *patterns; // PATTERNS
     };
     struct gr_actor actor;   // CALLED: numbered above that, and durable
     uint64_t ticket;         // READ_DONE, SCAN_DONE
@@ -274,6 +283,7 @@ struct gr_store_write {
     bool pending_remove; // that row and those before it are deleted
     const struct gr_pending_row *pending; // or NULL
     const struct gr_garbage *garbage;     // these rows are deleted; or NULL
+    const struct gr_voter_row *voter;     // the partition's new voter row, or NULL
     int leftover; // +1: enter the key in the index of left-over contexts, -1: remove, 0: neither
     bool sync;    // somebody waits for the disk: do not wait for the interval
 };
@@ -366,6 +376,9 @@ void gr_node_load_hint(struct gr_node *node, const struct gr_hint *hint);
 void gr_node_load_pending(struct gr_node *node, const struct gr_pending_row *row);
 // The store has rows of an old generation.
 void gr_node_load_garbage(struct gr_node *node);
+// Both are borrowed. The host leaves out a voter row that it cannot read.
+void gr_node_load_voter(struct gr_node *node, uint32_t partition, const struct gr_voter_row *row);
+void gr_node_load_patterns(struct gr_node *node, const struct gr_patterns *patterns);
 
 void gr_node_step(struct gr_node *node, const struct gr_event *event, struct gr_sink *sink);
 // The key of an event that follows soon: what is remembered of it is fetched from memory meanwhile, in
@@ -417,6 +430,7 @@ bool gr_node_is_founded(const struct gr_node *node);
 struct gr_transfer_view {
     uint32_t wanted, gained, leaving;
     uint32_t received; // since none was wanted
+    uint32_t voting;   // partitions whose voters for strict keys have yet to follow the ring
 };
 struct gr_transfer_view gr_node_transfers(const struct gr_node *node);
 // The preference list of the partition, with its voters as this node knows them.
@@ -451,6 +465,19 @@ struct gr_horizon_view gr_node_horizon(const struct gr_node *node);
 // The number of the actor that a node signs as from now on, at the time `now` in seconds; actors up
 // to `called` are over, as far as it `knows` (horizon-7).
 uint64_t gr_actor_next(uint64_t called, uint64_t now, bool knows);
+
+// Strict keys (core/strict/). The result is valid until the next step.
+const struct gr_patterns *gr_node_patterns(const struct gr_node *node);
+// What the members have done about this node's patterns (closing.c).
+struct gr_closing_view {
+    bool is_known;   // Every member has saved them.
+    uint64_t cutoff; // Not 0: the host must retire the actors up to this number.
+    bool is_ready;   // The closed patterns may become strict, with `cutoff` as their horizon.
+    uint16_t awaits; // The place of a member that is awaited for the next of these, or nobody.
+};
+struct gr_closing_view gr_node_closing(const struct gr_node *node);
+// The partition has lost its majority or some writes for good, and needs GR_EVENT_ACCEPT_LOSS.
+bool gr_node_is_refusing(const struct gr_node *node, uint32_t partition);
 
 // Replication lag (core/repair/lag.c), of the partitions that this node owns.
 struct gr_lag_view {
@@ -496,6 +523,10 @@ struct gr_node_stats {
     uint64_t cleared;               // keys that were below a floor
     uint32_t uncleared;             // partitions that may have rows below a floor
     uint64_t type_conflicts;        // keys that came to have two types here
+    // Strict keys. The writes that this node has had chosen, the epochs that it has begun, and the
+    // partitions for which gr_node_is_refusing holds.
+    uint64_t strict_writes, strict_epochs;
+    uint32_t strict_refusing;
     // Anti-entropy. Partitions: held here, not yet read once in this run, not what was written, and
     // found behind in the last round with any peer.
     uint32_t partitions, unread, damaged, behind;

@@ -1,5 +1,6 @@
 // Read-only accessors of node state, for the client protocols, status reports and audits.
 #include "core/handover/handover.h"
+#include "core/strict/strict.h"
 
 enum { MISSING_MS = 60000 }; // from then on nobody waits for it
 
@@ -192,7 +193,8 @@ bool gr_node_has_all_voters(const struct gr_node *node)
 
 struct gr_transfer_view gr_node_transfers(const struct gr_node *node)
 {
-    struct gr_transfer_view view = {.received = node->handover->transfer.received};
+    struct gr_transfer_view view = {
+        .received = node->handover->transfer.received, .voting = gr_upkeep_count_changes(node)};
     const struct gr_ring *ring = node->ring;
     for (uint32_t p = 0; p < ring->partitions; p++) {
         bool owns = gr_holder_owns(node, p), had = false;
@@ -257,7 +259,8 @@ struct gr_horizon_view gr_node_horizon(const struct gr_node *node)
     view.gaps = gr_dots_missing(node, gr_span_ms(MISSING_MS));
     for (uint32_t p = 0; p < node->ring->partitions; p++) {
         const struct gr_clock *clock = &node->partition[p].clock;
-        uint32_t names = clock->count - (gr_clock_horizon(clock) > 0);
+        uint32_t names = clock->count - (gr_clock_horizon(clock) > 0) -
+                         (gr_clock_row(clock, GR_STRICT_ACTOR) != NULL);
         if (node->partition[p].held)
             view.names = GR_MAX(view.names, names);
     }

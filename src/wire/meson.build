@@ -17,6 +17,8 @@ gr_wire_sources = files(
     'disk/verify.c',
     'peer/agreed.c',
     'peer/frame.c',
+    'ballot.c',
+    'peer/frame_ballot.c',
     'peer/frame_command.c',
     'peer/frame_draw.c',
     'peer/frame_entropy.c',

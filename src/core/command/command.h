@@ -162,6 +162,44 @@ void gr_execute_on_claimed(
 void gr_execute_acked(struct gr_node *node, const struct gr_asker *asker, uint8_t acks,
     uint8_t durable, bool settled);
 
+// ---- strict/ -----------------------------------------------------------------------------------
+
+// Starts a client request like gr_request_start. False: it concerns only ordinary keys.
+// `if_paged` is as for gr_route_start.
+bool gr_strict_request_start(struct gr_node *node, const struct gr_asker *asker,
+    const struct gr_request *request, gr_request_starter *if_paged);
+// The same for a flush.
+bool gr_strict_flush_start(struct gr_node *node, const struct gr_asker *asker,
+    const struct gr_request *request, gr_request_starter *if_paged);
+void gr_strict_flush_timer(struct gr_node *node, struct gr_call *call);
+// strict_request-1. Does nothing unless the request's key is strict.
+void gr_strict_adapt(const struct gr_node *node, struct gr_request *request);
+// These replace gr_decide and gr_execute_start.
+void gr_strict_decide(struct gr_node *node, struct gr_decision *decision);
+void gr_strict_task_start(
+    struct gr_node *node, const struct gr_asker *asker, const struct gr_command *command);
+void gr_strict_task_timer(struct gr_node *node, struct gr_call *call);
+void gr_strict_commits_deinit(struct gr_node *node);
+
+// What a route has learned since it began to try the voters (strict_search.c). Zeroed at first.
+struct gr_strict_search {
+    uint8_t refusals;
+    bool has_hope, has_full;
+    enum gr_err reason;
+};
+// The member that comes first, or -1.
+int gr_strict_search_hint(const struct gr_node *node, const struct gr_command *command);
+// Before the command is sent to the next voter.
+void gr_strict_search_aim(
+    const struct gr_node *node, const struct gr_strict_search *search, struct gr_command *command);
+// True: after that result of the member, the next voter is tried.
+bool gr_strict_search_goes_on(struct gr_node *node, struct gr_strict_search *search,
+    const struct gr_command *command, uint16_t member, const struct gr_result *result);
+// No voter is left. With GR_OK, all are tried again at *ret_at.
+GR_MUST_USE enum gr_err gr_strict_search_again(struct gr_node *node,
+    struct gr_strict_search *search, const struct gr_call *route, struct gr_command *command,
+    struct gr_instant *ret_at);
+
 // ---- claim.c -----------------------------------------------------------------------------------
 
 // A peer's CLAIM or BID.

@@ -84,6 +84,8 @@ void gr_request_start(struct gr_node *node, const struct gr_request *request)
 {
     struct gr_asker asker = gr_asker_client(node, request);
     gr_request_count(node, &asker);
+    if (node->patterns.count > 0 && gr_strict_request_start(node, &asker, request, gr_solo_start))
+        return;
     switch (request->op) {
     case GR_OP_GET:
         if (request->freshness != GR_FRESH_QUORUM || !gr_get_batch_add(node, request))
@@ -99,13 +101,13 @@ void gr_request_start(struct gr_node *node, const struct gr_request *request)
         start_update(node, &asker, request);
         break;
     case GR_OP_SCAN:
-        gr_keys_start(node, request);
+        gr_keys_start(node, &asker, request);
         break;
     case GR_OP_DUMP:
         gr_dump_start(node, request);
         break;
     case GR_OP_FLUSH:
-        gr_flush_start(node, request);
+        gr_flush_start(node, &asker, request);
         break;
     case GR_OP_COUNT:
         gr_count_start(node, request);

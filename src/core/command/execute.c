@@ -96,21 +96,6 @@ static void reply(struct gr_node *node, struct gr_task *task)
     gr_pending_reply(node, &task->pending, on_reply_due);
 }
 
-static void keep_result(struct gr_node *node, struct gr_task *task, const struct gr_result *result)
-{
-    struct gr_arena *arena = &task->call.arena;
-    task->result = *result;
-    task->result.old_value = gr_arena_copy(arena, result->old_value);
-    struct gr_item *item = gr_arena_array(arena, struct gr_item, result->item_count);
-    for (uint32_t i = 0; i < result->item_count; i++)
-        item[i] = (struct gr_item){gr_arena_copy(arena, result->item[i].name),
-            gr_arena_copy(arena, result->item[i].value), result->item[i].rank};
-    task->result.item = item;
-    if (result->more != NULL)
-        task->result.more = gr_section_copy(arena, result->more);
-    gr_call_account(node, &task->call);
-}
-
 // ---- writing ---------------------------------------------------------------------------------
 
 static void on_written(
@@ -154,17 +139,9 @@ void gr_execute_acked(
 
 static struct gr_asker asker_of(const struct gr_node *node, const struct gr_task *task)
 {
-    return (struct gr_asker){.kind = GR_ASKER_HERE,
-        .told = on_written,
-        .later = task->call.asker.group != 0 ? task->call.asker.later : gr_execute_acked,
-        .group = task->call.asker.group,
-        .call = task->call.id,
-        .waits_until = gr_missed_waits_until(node, &task->command.request, task->call.begun),
-        .ticket = task->command.request.ticket,
-        .transaction = task->command.transaction,
-        .peer = task->call.asker.peer,
-        .remote = task->call.asker.remote,
-        .timed = task->command.request.timeout.ns > 0};
+    struct gr_asker asker = gr_task_asker(node, task);
+    asker.told = on_written;
+    return asker;
 }
 
 // `op` has the key's latch; NULL: there is no replica. True: `op` writes the draft.
@@ -229,7 +206,7 @@ static bool run(struct gr_node *node, struct gr_task *task, struct gr_keyop *op,
                            .ticket = request->ticket,
                            .result = &decision.read,
                            .command = &task->command});
-    keep_result(node, task, &decision.result);
+    gr_task_keep_result(node, task, &decision.result);
     if (decision.result.err == GR_ERR_READ_QUORUM && gr_task_may_await_owners(node, task)) {
         task->awaits_owners = true;
         start_read(node, task, AS_NAMED);
@@ -630,6 +607,10 @@ void gr_execute_start(
     struct gr_node *node, const struct gr_asker *asker, const struct gr_command *command)
 {
     const struct gr_request *request = &command->request;
+    if (command->linearizable) {
+        gr_strict_task_start(node, asker, command);
+        return;
+    }
     if (!gr_node_has_room(node, gr_command_bytes(command))) {
         gr_asker_refuse(node, asker, GR_ERR_BUSY);
         return;

@@ -32,6 +32,38 @@ struct gr_task {
     struct gr_instant advanced; // when it began, or last began to read or to write
 };
 
+// The requester of the task's write or read, without `told`.
+static inline struct gr_asker gr_task_asker(const struct gr_node *node, const struct gr_task *task)
+{
+    return (struct gr_asker){.kind = GR_ASKER_HERE,
+        .later = task->call.asker.group != 0 ? task->call.asker.later : gr_execute_acked,
+        .group = task->call.asker.group,
+        .call = task->call.id,
+        .waits_until = gr_missed_waits_until(node, &task->command.request, task->call.begun),
+        .ticket = task->command.request.ticket,
+        .transaction = task->command.transaction,
+        .peer = task->call.asker.peer,
+        .remote = task->call.asker.remote,
+        .timed = task->command.request.timeout.ns > 0};
+}
+
+// Copies the result into task->result.
+static inline void gr_task_keep_result(
+    struct gr_node *node, struct gr_task *task, const struct gr_result *result)
+{
+    struct gr_arena *arena = &task->call.arena;
+    task->result = *result;
+    task->result.old_value = gr_arena_copy(arena, result->old_value);
+    struct gr_item *item = gr_arena_array(arena, struct gr_item, result->item_count);
+    for (uint32_t i = 0; i < result->item_count; i++)
+        item[i] = (struct gr_item){gr_arena_copy(arena, result->item[i].name),
+            gr_arena_copy(arena, result->item[i].value), result->item[i].rank};
+    task->result.item = item;
+    if (result->more != NULL)
+        task->result.more = gr_section_copy(arena, result->more);
+    gr_call_account(node, &task->call);
+}
+
 // ---- claim.c -----------------------------------------------------------------------------------
 
 enum gr_claim_verdict {

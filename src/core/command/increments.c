@@ -158,7 +158,7 @@ static bool joins(const struct group *group, const struct gr_request *request)
 static struct group *group_for(struct gr_node *node, const struct gr_command *command)
 {
     const struct gr_latch *latch = gr_latch_find(node, &command->request.key);
-    if (latch == NULL || latch->pending.count == 0)
+    if (latch == NULL || (latch->pending.count == 0 && !latch->is_agreeing))
         return NULL;
     for (struct gr_list_node *at = node->open_increments.first; at != NULL; at = at->after)
         if (joins(GR_CONTAINER(at, struct group, link), &command->request))

@@ -92,7 +92,9 @@ static void detach(struct gr_node *node, struct holder *holder, struct gr_lock *
     gr_list_remove(&holder->locks, &lock->link);
     node->memory -= bytes_of(lock);
     node->stats.locks--;
-    partition_of(node, &lock->latch->key)->coordination.locks--;
+    struct gr_coordination *coordination = &partition_of(node, &lock->latch->key)->coordination;
+    coordination->locks--;
+    coordination->strict_locks -= lock->term != 0;
     if (gr_actor_compare(lock->actor, node->config.actor) != 0) {
         gr_assert(node->horizon.locks > 0); // locks-3
         node->horizon.locks--;

@@ -30,6 +30,8 @@
 //   route-11  A coordinator refuses a command if a rival has declined its claim (claim-8). For a while, both
 //       then choose that rival first. If all voters have refused, they are tried again with claims that no
 //       rival may decline.
+//   route-12  A command on a strict key is never coordinated without a replica. strict_search.c says when the voters
+//       are tried again.
 //
 //   choose -> UNSENT -the peer has answered recently (reach-3)-> SENT -result-> answered
 //     ^---------'-unreachable                 refused, or no reply to a read -'
@@ -54,6 +56,7 @@ struct route {
     uint16_t tried[GR_REPLICAS_MAX];
     uint8_t tried_count;
     gr_request_starter *if_paged;
+    struct gr_strict_search search;
 };
 
 static void send_to_target(struct gr_node *node, struct route *route);
@@ -169,12 +172,42 @@ static bool suits_full_owner(const struct gr_node *node, const struct gr_command
            GR_RULE(node, FULL_UNORDERED);
 }
 
+// route-12.
+static void next_strict_target(struct gr_node *node, struct route *route)
+{
+    struct gr_command *command = &route->command;
+    int leader = gr_strict_search_hint(node, command);
+    bool has_hint = leader >= 0 && is_candidate(node, route, (uint16_t)leader);
+    int next = route->tried_count == GR_REPLICAS_MAX ? GR_ROUTE_ANY
+               : has_hint                            ? leader
+                                                     : choose(node, &command->request.key, route);
+    if (next != GR_ROUTE_ANY) {
+        route->target = route->tried[route->tried_count++] = (uint16_t)next;
+        route->chosen = node->now;
+        gr_strict_search_aim(node, &route->search, command);
+        send_to_target(node, route);
+        return;
+    }
+    struct gr_instant at;
+    enum gr_err err = gr_strict_search_again(node, &route->search, &route->call, command, &at);
+    route->tried_count = 0;
+    route->target = node->config.self; // No peer concerns it during the pause.
+    if (err != GR_OK)
+        fail(node, route, GR_REJECTED, err);
+    else
+        gr_timer_set(&node->timers, &route->call.timer, at);
+}
+
 // The target, if there was one, has certainly not executed the command.
 static void next_target(struct gr_node *node, struct route *route)
 {
     set_state(node, route, IDLE);
     if (route->pinned) {
         fail(node, route, GR_REJECTED, GR_ERR_RESTART);
+        return;
+    }
+    if (route->command.linearizable) {
+        next_strict_target(node, route);
         return;
     }
     int next = route->tried_count == GR_REPLICAS_MAX
@@ -226,11 +259,12 @@ static bool send_command(struct gr_node *node, struct route *route)
         .command = command};
     struct gr_record own;
     struct gr_scope scope = gr_command_scope(command);
-    if (command->kind != GR_COMMAND_COMMIT && command->request.r == 2 &&
+    if (command->kind != GR_COMMAND_COMMIT && command->request.r == 2 && !command->linearizable &&
         !gr_unverified(node, gr_ring_partition(node->ring, message.key.slot)) &&
         gr_replica_glance(node, &message.key, &scope, true, &own))
         command->replica = &own; // route-6
-    if (command->kind == GR_COMMAND_RUN && node->config.spoken >= GR_SPOKEN_SENT)
+    if (command->kind == GR_COMMAND_RUN && node->config.spoken >= GR_SPOKEN_SENT &&
+        !command->linearizable)
         command->request.sent = gr_node_hybrid(node, 0);
     route->gives_up_from = gr_abandoned_from(node, &command->request);
     bool sent = gr_node_send(node, route->target, &message);
@@ -299,6 +333,7 @@ void gr_route_start(struct gr_node *node, const struct gr_asker *asker,
     route->command = gr_command_copy(&route->call.arena, command);
     gr_call_account(node, &route->call);
     if (at == GR_ROUTE_ANY) {
+        route->command.linearizable = gr_patterns_state(&node->patterns, key) == GR_PATTERN_STRICT;
         next_target(node, route);
         return;
     }
@@ -383,6 +418,14 @@ void gr_route_on_result(
         set_state(node, route, IDLE);
         gr_timer_set(
             &node->timers, &call->timer, gr_instant_after(node->now, gr_span_ms(RETRY_MS)));
+    } else if (route->command.linearizable) {
+        bool goes_on = !route->pinned && gr_strict_search_goes_on(
+                                             node, &route->search, &route->command, peer, result);
+        if (goes_on ||
+            (route->pinned && refused && is_unfit(result) && result->err != GR_ERR_NO_SPACE))
+            next_target(node, route);
+        else
+            finish(node, route, result);
     } else if (refused && !route->command.local &&
                (is_unfit(result) || is_too_slow(node, route, result) ||
                    is_stuck_at_demoted(node, route, result))) {
@@ -433,7 +476,7 @@ void gr_route_on_unreachable(struct gr_node *node, struct gr_call *call, uint16_
 // A transaction that has failed gains nothing from waiting longer for a lock. locks-1 covers a late grant.
 static bool is_needed(struct gr_node *node, const struct route *route)
 {
-    return route->command.kind != GR_COMMAND_LOCK ||
+    return route->command.kind != GR_COMMAND_LOCK || route->command.peeks ||
            !gr_transaction_has_failed(node, route->command.transaction) ||
            !GR_RULE(node, FAILED_EXTENDED);
 }
@@ -442,7 +485,8 @@ void gr_route_timer(struct gr_node *node, struct gr_call *call)
 {
     struct route *route = (struct route *)call;
     if (route->state == IDLE) {
-        send_to_target(node, route);
+        bool is_paused = route->command.linearizable && !route->pinned && route->tried_count == 0;
+        (is_paused ? next_target : send_to_target)(node, route);
         return;
     }
     gr_assert(route->target != node->config.self);

@@ -105,6 +105,10 @@ struct gr_used_key {
     size_t write_bytes;
     uint64_t units; // commit-8: those that have used it since its first change, a bit each,
     enum gr_outcome outcome; // and what became of its write
+    // Of a strict key (strict/strict_commit.c).
+    uint64_t term;                   // of its lock; 0: the key is ordinary
+    struct gr_wall granted, expires; // strict_task-2: at the former, it had not expired yet
+    struct gr_used_key *next_part;   // in a circle, during a round; or NULL
     uint8_t bytes[];
 };
 
@@ -127,6 +131,7 @@ struct gr_transaction {
     bool ended;
     bool wrote;        // something was written, or may have been
     bool shares;       // transaction-9: a lock or its commit
+    bool has_strict;   // keys
     uint8_t units;     // of its group; 0: it is no group's
     uint64_t conflict; // the hash of the key for which it has lost a conflict
     // degraded-6. A step has used a degraded read; and one that does not fall under degraded-1.
@@ -279,6 +284,14 @@ bool gr_commit_go_on(struct gr_node *node, struct gr_transaction *tx);
 // commit-8. The commit is indeterminate.
 struct gr_unit_outcomes gr_commit_outcomes(
     const struct gr_node *node, const struct gr_transaction *tx);
+
+// ---- strict/strict_commit.c ----------------------------------------------------------------------
+
+// The transaction has got a lock, and has strict keys. `is_first`: it had no lock on that key.
+void gr_strict_on_grant(struct gr_node *node, struct gr_transaction *tx, struct gr_used_key *key,
+    const struct gr_lock_grant *grant, bool is_first);
+// Before a round. Sets `next_part` of all keys.
+GR_MUST_USE enum gr_err gr_strict_link_parts(struct gr_node *node, struct gr_transaction *tx);
 
 // ---- commit_order.c -------------------------------------------------------------------------
 

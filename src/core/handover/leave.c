@@ -15,12 +15,14 @@
 //   leave-5  Whoever does not cover is given what it lacks, by an exchange, and all are asked
 //       again.
 //   leave-6  The partition stays until its locks have ended, because the drop would void them (locks-2).
+//       It also stays while this node is a voter of its strict keys (upkeep-3).
 //
 //   former holder -all hold-> asks all N -all cover-> drop.c
 //                               ^  '- one lacks -> exchange -'
 //
 // Source: §4.9. Owns: one clock copy. Bounds: one partition at a time.
 #include "core/handover/handover.h"
+#include "core/strict/strict.h"
 
 enum { LOOK_MS = 200 };
 
@@ -117,7 +119,7 @@ static int choose(struct gr_node *node, bool *ret_some)
         *ret_some = true;
         bool gives = gr_exchange_of(node, at) != NULL; // leave-5
         if (next < 0 && all_hold(node, at) && p->leaf != NULL && p->damage == NULL && !gives &&
-            all_hear(node, at) &&
+            all_hear(node, at) && !gr_upkeep_needs_member(node, at) &&
             (p->coordination.locks == 0 || !GR_RULE(node, LEAVER_ABORTS))) // leave-6
             next = (int)at;
     }

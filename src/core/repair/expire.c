@@ -16,7 +16,7 @@
 //   expire-3  No hint is stored for the delete, and no acknowledgement is awaited. A replica that
 //       misses it has its own expiry index row, and its partition clock shows the missing dot.
 //   expire-4  A paged key is cleared by a command, because only its coordinator can remove its shares
-//       unread (bound-2). A later pass deletes what is left.
+//       unread (bound-2). A later pass deletes what is left. So is a strict key (strict_task-2).
 //   expire-5  Each owner gets one question for a batch of keys, with this replica's fingerprints. It
 //       sends the state only of keys that differ or are not in its cache (get_batch-2).
 //
@@ -127,7 +127,8 @@ static void decide(struct gr_node *node, struct batch *batch, const struct item 
     static const struct gr_keyop_to to_batch = {.written = on_written, .stored = on_stored};
     gr_assert(item->awaited == 0 && item->answers <= batch->list.n && batch->pending > 1);
     bool goes = may_go(node, batch, item);
-    if (goes && gr_record_is_part(&item->state)) {
+    bool is_strict = gr_patterns_state(&node->patterns, &item->key) == GR_PATTERN_STRICT;
+    if (goes && (gr_record_is_part(&item->state) || is_strict)) {
         purge(node, batch, &item->key);
         return;
     }

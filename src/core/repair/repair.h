@@ -359,7 +359,7 @@ typedef bool (*gr_exchange_source)(
 
 struct gr_schedule {
     struct gr_timer timer;
-    gr_exchange_source source[5];
+    gr_exchange_source source[6];
     uint32_t source_count, turn;
     uint32_t pair;                 // This partition and position are exchanged next (schedule-3).
     struct gr_instant periodic_at; // The next periodic exchange is due at this time.

@@ -54,7 +54,7 @@
 
 #include "base/hash.h"
 
-enum { LOOK_MS = 200 };
+enum { LOOK_MS = 200, CLOSED_WAIT_MS = 3000 };
 #define YEAR_S ((uint64_t)31536000)
 
 uint64_t gr_actor_next(uint64_t called, uint64_t now, bool knows)
@@ -113,6 +113,8 @@ static uint64_t done_here(const struct gr_node *node)
     const struct gr_horizon *horizon = &node->horizon;
     // What was signed before may still be on its way: it would only be refused (horizon-4).
     struct gr_instant at = gr_instant_after(horizon->called_at, node->config.write_timeout);
+    if (horizon->cutoff != 0) // Closed keys wait meanwhile.
+        at.ns = GR_MIN(at.ns, horizon->called_at.ns + gr_span_ms(CLOSED_WAIT_MS).ns);
     if (node->store != GR_OK || horizon->locks > 0 || !gr_instant_reached(node->now, at))
         return 0;
     for (uint32_t p = 0; p < node->ring->partitions; p++)
@@ -164,13 +166,14 @@ void gr_horizon_look(struct gr_node *node)
 {
     struct gr_horizon *horizon = &node->horizon;
     struct gr_word *said = &node->holding[node->config.self].word;
-    if (horizon->called == 0)
+    if (horizon->called == 0 && horizon->patterns == 0)
         return; // there is nothing to be said
     uint64_t view = view_of(node);
     if (view != horizon->view)
         horizon->has = horizon->compared = 0;
     horizon->view = view;
-    struct gr_word word = {life_of(node), view, done_here(node), 0};
+    struct gr_word word = {
+        life_of(node), view, done_here(node), 0, horizon->patterns, horizon->cutoff};
     if (said->view == view && said->done == word.done)
         word.has = said->has;
     if (horizon->has > word.has && node->synced >= horizon->has_at)

@@ -77,7 +77,7 @@ static struct gr_keyop *keyop_of(struct gr_list_node *link)
 struct gr_keyop *gr_lock_next(struct gr_latch *latch)
 {
     bool unlocked =
-        latch->blocked.count > 0 &&
+        latch->blocked.count > 0 && !latch->is_agreeing &&
         (latch->lock == NULL || (latch->lock->is_shared && keyop_of(latch->blocked.first)->shares));
     return keyop_of(gr_list_take(unlocked ? &latch->blocked : &latch->queue));
 }
@@ -86,6 +86,10 @@ struct gr_keyop *gr_lock_next(struct gr_latch *latch)
 static bool must_wait(const struct gr_node *node, const struct gr_keyop *op)
 {
     const struct gr_lock *lock = op->latch->lock;
+    if (op->passes_locks)
+        return false;
+    if (op->latch->is_agreeing) // delivery-3
+        return op->to != NULL && op->to->turn != NULL;
     if (lock->is_shared && op->shares) // lock-5
         return op->latch->blocked.count > 0 && !op->has_waited &&
                gr_lock_of(node, op->latch, &op->owner) == NULL && GR_RULE(node, READERS_OVERTAKE);
@@ -111,8 +115,8 @@ static bool may_wait(const struct gr_node *node, const struct gr_keyop *op)
     const struct gr_latch *latch = op->latch;
     if (!op->has_locks || !GR_RULE(node, ALWAYS_WAIT))
         return true;
-    bool oldest = is_older(&op->owner, &latch->lock->owner);
-    for (const struct gr_lock *lock = latch->lock->next;
+    bool oldest = latch->lock == NULL || is_older(&op->owner, &latch->lock->owner);
+    for (const struct gr_lock *lock = latch->lock == NULL ? NULL : latch->lock->next;
          lock != latch->lock && oldest && GR_RULE(node, SHARERS_IGNORED); lock = lock->next)
         oldest = is_older(&op->owner, &lock->owner);
     for (struct gr_list_node *at = latch->blocked.first;
@@ -125,7 +129,7 @@ enum verdict { PASS, WAIT, REFUSE };
 
 static enum verdict judge(const struct gr_node *node, const struct gr_keyop *op)
 {
-    gr_assert(op->latch->holder == op && op->latch->lock != NULL);
+    gr_assert(op->latch->holder == op && gr_latch_is_taken(op->latch));
     if (!must_wait(node, op))
         return PASS;
     return op->kind != GR_KEYOP_EXPIRE && may_wait(node, op) ? WAIT : REFUSE;

@@ -85,8 +85,10 @@ static bool name(struct gr_node *node, struct gr_keyop *op, const struct gr_reco
     bool lacks = false;
     struct gr_drawn drawn;
     *ret_write = false;
-    *ret_err = gr_keyop_is_wanted(node, op) ? gr_dots_name(node, op, filled, &lacks, &drawn)
-                                            : GR_ERR_TIMEOUT;
+    *ret_err = !gr_keyop_is_wanted(node, op) ? GR_ERR_TIMEOUT
+               : gr_dots_are_closed(node, &op->key)
+                   ? GR_ERR_STRICT_CLOSED
+                   : gr_dots_name(node, op, filled, &lacks, &drawn);
     if (*ret_err != GR_OK)
         return true;
     if (!lacks)
@@ -181,7 +183,8 @@ static enum gr_err admit(struct gr_node *node, struct gr_keyop *op, const struct
         gr_floors_cut(node, op->partition, &op->key, incoming);
     if (op->hides) // it was admitted before its first step
         return GR_OK;
-    bool refuses = node->low_space && needs_space(node, op, incoming, filled);
+    bool refuses = node->low_space && !gr_actor_is_strict(op->dot.actor) && // strict_reply-2
+                   needs_space(node, op, incoming, filled);
     return refuses ? GR_ERR_NO_SPACE : gr_absence_admit(node, op, filled, incoming);
 }
 
@@ -309,6 +312,8 @@ static enum applied apply(
     if (!write)
         return APPLIED;
     if (op->kind == GR_KEYOP_EXPIRE) {
+        if (gr_dots_are_closed(node, &op->key))
+            return APPLIED;
         if (lacks_values(&filled, &op->incoming.context))
             return NEEDS_VALUES;
         incoming = gr_dots_end_due(node, op);
@@ -358,7 +363,7 @@ void gr_replica_run(struct gr_node *node, struct gr_latch *latch)
 {
     for (struct gr_keyop *op; latch->holder == NULL && (op = gr_lock_next(latch)) != NULL;) {
         latch->holder = op;
-        if ((latch->lock == NULL || !gr_lock_blocks(node, op)) && !run_writer(node, op))
+        if ((!gr_latch_is_taken(latch) || !gr_lock_blocks(node, op)) && !run_writer(node, op))
             return;
         latch->holder = NULL;
     }

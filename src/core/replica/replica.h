@@ -20,6 +20,7 @@ struct gr_latch {
     bool converts;                  // A GR_KEYOP_CONVERT has been submitted.
     const struct gr_keyop *bounder; // This pass, if any, may complete the bound (write-5).
     bool is_hidden;                 // A write is being applied in steps (pending_write-1).
+    bool is_agreeing;               // A strict write has not been applied yet (delivery-3).
     struct gr_list waiting;         // These readers wait while the key is hidden.
     uint64_t version;               // This counts writes, so a read can tell that its key changed.
     struct gr_lock *lock;           // This is NULL if the key is not locked.
@@ -60,6 +61,7 @@ struct gr_lock {
     struct gr_actor actor;    // This node's actor when the lock was granted.
     uint32_t damages;         // The partition's corruption count at that time.
     struct gr_instant used;   // The owner's latest request under this lock, or 0 (execute-9).
+    uint64_t term;            // The term that has granted it, or 0 for an ordinary key.
 };
 
 // Represents a write that has not reached W yet, or a reply that must follow such writes (lock-4).
@@ -79,7 +81,12 @@ struct gr_lock *gr_lock_of(
     const struct gr_node *node, const struct gr_latch *latch, const struct gr_lock_owner *owner);
 // Removes the latch's next writer from its list and returns it, or returns NULL.
 struct gr_keyop *gr_lock_next(struct gr_latch *latch);
-// Checks a writer that holds the latch of a locked key. Returns true if `op` now waits for the
+// Returns true if some writers must wait for the key.
+static inline bool gr_latch_is_taken(const struct gr_latch *latch)
+{
+    return latch->lock != NULL || latch->is_agreeing;
+}
+// Checks a writer that holds the latch of such a key. Returns true if `op` now waits for the
 // lock, or has been ended with an error.
 bool gr_lock_blocks(struct gr_node *node, struct gr_keyop *op);
 // Refuses the increments of peers that have waited too long (lock-6).
@@ -216,6 +223,7 @@ struct gr_keyop {
     struct gr_lock_owner owner; // A command belongs to this transaction.
     bool has_locks;             // The command's transaction has locks on other keys.
     bool shares, has_waited;    // It wants a shared lock; it has been in latch->blocked (lock-5).
+    bool passes_locks;          // It reads a strict key (strict_task-4).
     uint64_t call;              // The id of the local call that requested it, or 0.
     uint16_t peer;              // Otherwise, the peer that requested it.
     uint64_t peer_call;         // The id of that peer's call.
@@ -532,6 +540,12 @@ struct gr_given {
     struct gr_instant since;
 };
 
+// Returns true if the key is closed or strict, so that it takes no ordinary write (strict/closing.c).
+static inline bool gr_dots_are_closed(const struct gr_node *node, const struct gr_key *key)
+{
+    return gr_patterns_state(&node->patterns, key) != GR_PATTERN_OFF &&
+           GR_RULE(node, STRICT_CLOSED_WRITTEN);
+}
 // Assigns the next dot of this node's actor in the partition.
 struct gr_dot gr_dot_draw(struct gr_node *node, uint32_t partition);
 // Works like gr_dot_draw, for a write whose key this node does not read.

@@ -203,10 +203,12 @@ static struct gr_record lay_out(struct gr_node *node, struct gr_keyop *op,
 
 // ---- the clock -------------------------------------------------------------------------------
 
-// pages-5. The dot of the keyop itself is learned in any case.
+// pages-5, term-4. The dot of the keyop itself is learned in any case.
 static bool is_learned(
     const struct gr_node *node, const struct gr_keyop *op, const struct gr_siblings *at)
 {
+    if (gr_actor_is_strict(at->at->dot.actor))
+        return false;
     return at->in == NULL || at->at->share || gr_context_covers(&at->of->context, &at->at->dot) ||
            !GR_RULE(node, STATE_LEARNS) || op->step == GR_STEP_ONE_PAGE || op->is_repair;
 }

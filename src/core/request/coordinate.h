@@ -349,7 +349,10 @@ struct gr_request gr_update_request(const struct gr_node *node, const struct gr_
 
 // ---- flush.c --------------------------------------------------------------------------------
 
-void gr_flush_start(struct gr_node *node, const struct gr_request *request);
+void gr_flush_start(
+    struct gr_node *node, const struct gr_asker *asker, const struct gr_request *request);
+// Raises this node's flush watermarks to those of any message, unless flush-5 forbids it.
+void gr_flush_take_floors(struct gr_node *node, const struct gr_message *message);
 void gr_flush_timer(struct gr_node *node, struct gr_call *call);
 void gr_flush_on_link_down(struct gr_node *node, struct gr_call *call, uint16_t peer);
 // Handles a BOOKED or an ACK.
@@ -360,7 +363,8 @@ void gr_flush_on_message(struct gr_node *node, uint16_t peer, const struct gr_me
 
 // ---- keys.c ---------------------------------------------------------------------------------
 
-void gr_keys_start(struct gr_node *node, const struct gr_request *request);
+void gr_keys_start(
+    struct gr_node *node, const struct gr_asker *asker, const struct gr_request *request);
 void gr_keys_timer(struct gr_node *node, struct gr_call *call);
 void gr_keys_on_link_down(struct gr_node *node, struct gr_call *call, uint16_t peer);
 void gr_keys_on_page(

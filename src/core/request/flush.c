@@ -15,6 +15,8 @@
 //       afterward.
 //   flush-4  A round that has its quorum does not wait for members that are silent or overdue (health-5). The last
 //       round does not wait for demoted ones either.
+//   flush-5  If the bucket has strict keys, the watermarks contain no strict dot (strict_flush.c). A member refuses
+//       the watermarks of a flush that began with other patterns, because that flush has not deleted their keys.
 //
 //   start -> TRAYS -all replied, or timeout-> BOOKS -likewise-> FLOORS -likewise-> answered
 //
@@ -33,7 +35,8 @@ struct flush {
     struct gr_call call;
     enum round round;
     uint8_t r, w;
-    uint8_t *member; // enum member
+    uint64_t patterns; // flush-5: gr_patterns_flush_digest
+    uint8_t *member;   // enum member
     uint16_t members;
     uint32_t waiting;
     struct gr_floor *floor; // by partition,
@@ -147,10 +150,40 @@ static void acknowledge(struct gr_node *node, uint16_t member, uint64_t id)
     gr_keyop_wait(node, op);
 }
 
+static bool is_last_round(const struct gr_message *message)
+{
+    return message->type == GR_MSG_FLOOR || message->type == GR_MSG_FLOOR_IF;
+}
+
+// flush-5.
+static bool is_outdated(const struct gr_node *node, const struct gr_message *message)
+{
+    if (!is_last_round(message) || message->floors.count == 0)
+        return false;
+    uint64_t own = gr_patterns_flush_digest(&node->patterns, message->floors.floor->bucket);
+    return own != 0 && own != message->hash && GR_RULE(node, STRICT_FLUSH_LATE);
+}
+
+void gr_flush_take_floors(struct gr_node *node, const struct gr_message *message)
+{
+    if (!is_outdated(node, message))
+        gr_floors_raise(node, &message->floors, is_last_round(message));
+}
+
+// `member` may be this node.
+static void answer_floors(struct gr_node *node, uint16_t member, const struct gr_message *message)
+{
+    if (is_outdated(node, message))
+        on_durable(node, &(struct gr_keyop){.peer = member, .peer_call = message->id},
+            GR_ERR_STRICT_CLOSED, false);
+    else
+        acknowledge(node, member, message->id);
+}
+
 void gr_flush_on_message(struct gr_node *node, uint16_t peer, const struct gr_message *message)
 {
-    if (message->type == GR_MSG_FLOOR) {
-        acknowledge(node, peer, message->id);
+    if (is_last_round(message)) {
+        answer_floors(node, peer, message);
         return;
     }
     struct gr_message booked = books(node, message->id, message->bare);
@@ -203,6 +236,16 @@ static void set_timer(struct gr_node *node, struct flush *flush)
         (struct gr_instant){GR_MIN(look_ns, flush->call.deadline.ns)});
 }
 
+// flush-5.
+static void remove_strict_dots(struct gr_clock *clock)
+{
+    uint32_t count = 0;
+    for (uint32_t i = 0; i < clock->count; i++)
+        if (!gr_actor_is_strict(clock->row[i].actor))
+            clock->row[count++] = clock->row[i];
+    clock->count = count;
+}
+
 // Who has answered the round before is waited for. Floors go to the others too.
 static void ask(struct gr_node *node, struct flush *flush, enum round round)
 {
@@ -211,9 +254,16 @@ static void ask(struct gr_node *node, struct flush *flush, enum round round)
         .id = flush->call.id,
         .bare = round == TRAYS};
     message.floors.floor = flush->floor;
-    for (uint32_t p = 0; p < node->ring->partitions && round == FLOORS; p++)
+    if (round == FLOORS && flush->patterns != 0) {
+        message.type = GR_MSG_FLOOR_IF;
+        message.hash = flush->patterns;
+    }
+    for (uint32_t p = 0; p < node->ring->partitions && round == FLOORS; p++) {
+        if (flush->patterns != 0 && GR_RULE(node, STRICT_FLUSH_COVERS))
+            remove_strict_dots(&flush->floor[p].below);
         if (flush->floor[p].below.count > 0)
             flush->floor[message.floors.count++] = flush->floor[p];
+    }
     flush->round = round;
     for (uint16_t m = 0; m < flush->members; m++) {
         bool waited = flush->member[m] == ANSWERED;
@@ -225,8 +275,8 @@ static void ask(struct gr_node *node, struct flush *flush, enum round round)
     flush->call.deadline = gr_instant_after(node->now, flush->call.timeout);
     set_timer(node, flush);
     if (round == FLOORS) {
-        gr_floors_raise(node, &message.floors, true);
-        acknowledge(node, node->config.self, flush->call.id);
+        gr_flush_take_floors(node, &message);
+        answer_floors(node, node->config.self, &message);
         return;
     }
     struct gr_message own = books(node, flush->call.id, round == TRAYS);
@@ -317,20 +367,21 @@ void gr_flush_timer(struct gr_node *node, struct gr_call *call)
     set_timer(node, flush);
 }
 
-void gr_flush_start(struct gr_node *node, const struct gr_request *request)
+void gr_flush_start(
+    struct gr_node *node, const struct gr_asker *asker, const struct gr_request *request)
 {
     gr_assert(request->key.bucket.size <= GR_BUCKET_BYTES_MAX);
-    struct gr_asker asker = gr_asker_client(node, request);
     if (!gr_node_has_room(node, node->ring->partitions * sizeof(struct gr_floor))) {
-        gr_asker_refuse(node, &asker, GR_ERR_BUSY);
+        gr_asker_refuse(node, asker, GR_ERR_BUSY);
         return;
     }
     struct flush *flush =
-        gr_call_new(node, GR_CALL_FLUSH, sizeof *flush, &asker, node->config.write_timeout);
+        gr_call_new(node, GR_CALL_FLUSH, sizeof *flush, asker, node->config.write_timeout);
     struct gr_arena *arena = &flush->call.arena;
     struct gr_bytes bucket = gr_arena_copy(arena, request->key.bucket);
     flush->r = request->r;
     flush->w = request->w;
+    flush->patterns = gr_patterns_flush_digest(&node->patterns, bucket);
     flush->members = node->ring->member_count;
     flush->member = memset(gr_arena_take(arena, flush->members), ANSWERED, flush->members);
     flush->read = gr_arena_take_zero(arena, node->ring->partitions);

@@ -61,6 +61,7 @@ struct gr_keys {
     struct gr_instant enough;  // from then on, what there is will do
     bool disputed, pauses;     // keys-4
     bool filters;              // keys-7: all holders can
+    bool lists_expired;
     uint32_t retries;
     struct page page[GR_REPLICAS_MAX];
     struct gr_key *key;
@@ -312,8 +313,10 @@ static bool alive(struct gr_node *node, struct gr_keys *scan, const struct gr_ke
     gr_floors_cut(node, scan->partition, key, &merged);
     if (summary.folder != NULL)
         merged = summary;
-    enum gr_type type = gr_value_of(&node->scratch, &merged, node->wall).type;
-    return type != GR_TYPE_NONE && (scan->type == GR_TYPE_NONE || type == scan->type);
+    struct gr_value value = gr_value_of(&node->scratch, &merged, node->wall);
+    if (value.type == GR_TYPE_NONE)
+        return value.due && scan->lists_expired;
+    return scan->type == GR_TYPE_NONE || value.type == scan->type;
 }
 
 // R pages of a partition are here: show what they have in common range, and go on.
@@ -538,25 +541,17 @@ void gr_keys_timer(struct gr_node *node, struct gr_call *call)
     ask_more(node, scan);
 }
 
-static void refuse(struct gr_node *node, const struct gr_request *request, enum gr_err err)
-{
-    gr_assert(err != GR_OK);
-    struct gr_asker asker = gr_asker_client(node, request);
-    struct gr_result result = {.outcome = GR_REJECTED, .err = err, .now = node->wall};
-    gr_asker_tell(node, &asker, &result, true);
-}
-
-void gr_keys_start(struct gr_node *node, const struct gr_request *request)
+void gr_keys_start(
+    struct gr_node *node, const struct gr_asker *asker, const struct gr_request *request)
 {
     bool valid = (request->r <= node->ring->n || gr_quorum_by_site(request->r)) &&
                  request->cursor < GR_CURSOR_END;
     if (!valid || !gr_node_has_room(node, 0)) {
-        refuse(node, request, valid ? GR_ERR_BUSY : GR_ERR_INVALID);
+        gr_asker_refuse(node, asker, valid ? GR_ERR_BUSY : GR_ERR_INVALID);
         return;
     }
-    struct gr_asker asker = gr_asker_client(node, request);
     struct gr_keys *scan =
-        gr_call_new(node, GR_CALL_SCAN, sizeof *scan, &asker, node->config.read_timeout);
+        gr_call_new(node, GR_CALL_SCAN, sizeof *scan, asker, node->config.read_timeout);
     struct gr_listing listing = {.bucket = request->key.bucket, .summarizes = true};
     if (request->value.size <= GR_PATTERN_BYTES_MAX)
         listing.pattern = request->value;
@@ -565,6 +560,7 @@ void gr_keys_start(struct gr_node *node, const struct gr_request *request)
     scan->limit = GR_MIN(GR_MAX(request->limit, 1), LIMIT_MAX);
     scan->r = request->r;
     scan->type = request->scope.type;
+    scan->lists_expired = request->lists_expired;
     gr_assert(scan->r > 0); // keys-3
     scan->cursor = request->cursor;
     scan->until = request->until == 0 ? GR_CURSOR_END : request->until;

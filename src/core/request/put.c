@@ -334,6 +334,8 @@ static enum gr_err sign(struct gr_node *node, struct gr_put *put, enum gr_err wh
     if (why == GR_ERR_NO_SPACE && node->low_space && !put->write.remove &&
         gr_record_empty(&put->write.draft))
         return why; // put-9
+    if (gr_dots_are_closed(node, &put->key))
+        return GR_ERR_STRICT_CLOSED;
     // put-10.
     bool has_left = !gr_holder_takes(node, put->partition) && GR_RULE(node, LEAVER_REFUSES);
     if (!put->write.ownerless && gr_put_may_draw(node, &put->list) && !has_left)

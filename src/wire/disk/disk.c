@@ -12,6 +12,7 @@
 //      i owner slot hash len bucket key dot -> format, sum, since, delta
 //      p index slot hash len bucket key     -> format, sum, dot, last, slice of a delta
 //      g ...                                -> (disk_garbage.c)
+//      v partition                          -> format, sum, id, promised epoch, strict state
 //      m name                               -> the shell's
 //
 // Numbers in keys are big-endian, so that memcmp sorts them; numbers in values are varints.
@@ -29,6 +30,7 @@
 #include <string.h>
 
 #include "base/bytes.h"
+#include "wire/ballot.h"
 #include "wire/disk/disk_inside.h"
 #include "wire/field.h"
 
@@ -525,6 +527,19 @@ static void write_holds(struct gr_arena *arena, struct gr_writer *value,
     value_end(value, key_end(&row), sink);
 }
 
+static void write_voter(struct gr_arena *arena, struct gr_writer *value,
+    const struct gr_store_write *w, const struct gr_disk_sink *sink)
+{
+    value_begin(value);
+    gr_write_u64(value, w->voter->id);
+    struct gr_field_out fields;
+    gr_field_out_init(&fields, value, UINT32_MAX);
+    gr_field_write_epoch(&fields, w->voter->promised);
+    gr_field_write_strict_state(&fields, &w->voter->state);
+    gr_field_out_deinit(&fields);
+    value_end(value, partition_key(arena, GR_DISK_VOTER, w->partition), sink);
+}
+
 void gr_disk_write(
     const struct gr_store_write *w, struct gr_actor self, const struct gr_disk_sink *sink)
 {
@@ -555,6 +570,8 @@ void gr_disk_write(
         sink->remove(sink->host, w->garbage->row[i]);
     for (uint32_t i = 0; i < w->row_count; i++)
         write_clock(arena, value, w->partition, w->row[i], sink);
+    if (w->voter != NULL)
+        write_voter(arena, value, w, sink);
     if (w->holds != NULL)
         write_holds(arena, value, w->holds, sink);
     if (has_record || w->copy_count > 0 || w->owed_changed || w->holds != NULL)

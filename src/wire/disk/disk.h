@@ -35,6 +35,7 @@ enum gr_disk_kind {
     GR_DISK_PENDING = 'p',   // index, slot, hash, bucket, key -> dot, a slice of the delta
     GR_DISK_GARBAGE = 'g',   // the marker of an old generation -> nothing
     GR_DISK_HOLDS = 'w',     // (one row) -> of each partition: is it held, is it being dropped
+    GR_DISK_VOTER = 'v',     // partition -> the voter row for strict keys
     GR_DISK_META = 'm',      // a name -> whatever the shell keeps there
 };
 
@@ -163,6 +164,10 @@ GR_MUST_USE enum gr_err gr_disk_read_floor(
 // Also for a row of GR_DISK_STAGED.
 GR_MUST_USE enum gr_err gr_disk_read_owed(struct gr_bytes row_key, struct gr_bytes value,
     struct gr_arena *arena, uint32_t *ret_partition, struct gr_clock *ret_owed);
+
+// Keys and values are borrowed; arrays are in `arena`.
+GR_MUST_USE enum gr_err gr_disk_read_voter(struct gr_bytes row_key, struct gr_bytes value,
+    struct gr_arena *arena, uint32_t *ret_partition, struct gr_voter_row *ret);
 
 // ---- collections (disk_folder.c, disk_gather.c, disk_section.c) ----------------------------------
 

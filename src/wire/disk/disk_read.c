@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "core/data/row_layout.h"
+#include "wire/ballot.h"
 #include "wire/disk/disk_inside.h"
 #include "wire/field.h"
 
@@ -260,6 +261,26 @@ enum gr_err gr_disk_read_hint(
     if (!gr_reader_done(&in.reader) || !gr_record_is_write(&hint.record, &hint.dot))
         return GR_ERR_CORRUPT;
     *ret = hint;
+    return GR_OK;
+}
+
+enum gr_err gr_disk_read_voter(struct gr_bytes row_key, struct gr_bytes value,
+    struct gr_arena *arena, uint32_t *ret_partition, struct gr_voter_row *ret)
+{
+    struct gr_reader key = open_key(row_key, GR_DISK_VOTER);
+    uint32_t partition = gr_read_u16_big(&key);
+    struct gr_bytes content = content_of(row_key, value);
+    if (!gr_reader_done(&key) || content.size == 0 || partition >= GR_PARTITIONS_MAX)
+        return GR_ERR_CORRUPT;
+    struct gr_field_in in;
+    gr_field_in_init(&in, content, arena, UINT32_MAX);
+    struct gr_voter_row row = {.id = gr_read_u64(&in.reader)};
+    row.promised = gr_field_read_epoch(&in);
+    row.state = gr_field_read_strict_state(&in);
+    if (!gr_reader_done(&in.reader) || row.id == 0)
+        return GR_ERR_CORRUPT;
+    *ret_partition = partition;
+    *ret = row;
     return GR_OK;
 }
 

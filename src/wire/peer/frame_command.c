@@ -45,6 +45,10 @@ enum {
     KIND_FAILS_OVER = 1 << 4,
     KIND_HAS_TIME = 1 << 5, // since peer protocol 8
     KIND_INSISTS = 1 << 6,  // likewise
+    KIND_STRICT = 1 << 7,   // likewise; a byte follows: enum gr_bid, and
+    STRICT_BID_MASK = 3,
+    STRICT_URGENT = 1 << 2,
+    STRICT_PEEKS = 1 << 3,
     TIMEOUT_MS_MAX = 3600 * 1000,
 };
 
@@ -261,9 +265,15 @@ GR_FRAME_WRITE(command)
     uint8_t kind = (uint8_t)command->kind | bit(time != 0, KIND_HAS_TIME) |
                    bit(command->degraded, KIND_DEGRADED) |
                    bit(command->accepts_full, KIND_ACCEPTS_FULL) |
-                   bit(command->fails_over, KIND_FAILS_OVER) | bit(command->insists, KIND_INSISTS);
+                   bit(command->fails_over, KIND_FAILS_OVER) | bit(command->insists, KIND_INSISTS) |
+                   bit(command->linearizable, KIND_STRICT);
     const uint8_t head[] = {kind, request->r, request->pr, request->w, request->pw, request->dw};
     gr_write_bytes(w, gr_bytes(head, sizeof head));
+    if (command->linearizable) {
+        gr_write_u8(w, (uint8_t)(command->bid | bit(command->is_urgent, STRICT_URGENT) |
+                                 bit(command->peeks, STRICT_PEEKS)));
+        gr_write_varint(w, command->parts);
+    }
     if (command->kind != GR_COMMAND_RUN)
         gr_write_varint(w, command->transaction);
     if (command->kind == GR_COMMAND_LOCK) {
@@ -307,13 +317,25 @@ static void read_lock(struct gr_field_in *in, struct gr_command *command)
     command->replica = read_replica(in);
 }
 
+static void read_strict(struct gr_field_in *in, struct gr_command *command)
+{
+    uint8_t flags = gr_field_read_u8(in, 2 * STRICT_PEEKS - 1);
+    command->linearizable = true;
+    command->bid = flags & STRICT_BID_MASK;
+    command->is_urgent = flags & STRICT_URGENT;
+    command->peeks = flags & STRICT_PEEKS;
+    command->parts = (uint32_t)gr_field_read_varint(in, UINT32_MAX);
+    require(
+        in, command->bid <= GR_BID_NEEDED && (!command->peeks || command->kind == GR_COMMAND_LOCK));
+}
+
 GR_FRAME_READ(command)
 {
     struct gr_command *command = gr_arena_new(in->arena, struct gr_command);
     struct gr_request *request = &command->request;
     m->command = command;
     m->key = request->key = gr_field_read_key(in);
-    uint8_t kind = gr_field_read_u8(in, 2 * KIND_INSISTS - 1);
+    uint8_t kind = gr_read_u8(&in->reader);
     require(in, (kind & KIND_MASK) <= GR_COMMAND_COMMIT);
     command->kind = (enum gr_command_kind)(kind & KIND_MASK);
     command->degraded = kind & KIND_DEGRADED;
@@ -327,6 +349,8 @@ GR_FRAME_READ(command)
     request->dw = gr_field_read_u8(in, GR_REPLICAS_MAX);
     require(in,
         gr_quorum_fits(request->r, GR_REPLICAS_MAX) && gr_quorum_fits(request->w, GR_REPLICAS_MAX));
+    if (kind & KIND_STRICT)
+        read_strict(in, command);
     if (command->kind != GR_COMMAND_RUN) {
         command->transaction = gr_read_varint(&in->reader);
         require(in, command->transaction != 0);
@@ -373,6 +397,10 @@ GR_FRAME_WRITE(result)
         gr_write_u64(w, grant->pen.actor.run);
         gr_write_varint(w, grant->pen.member);
         gr_write_varint(w, grant->pen.over);
+        if (gr_actor_is_strict(grant->pen.actor)) {
+            gr_write_u64(w, grant->term);
+            gr_write_varint(w, (uint64_t)grant->now.ms);
+        }
         gr_field_write_record(out, &grant->state, false);
         return;
     }
@@ -401,6 +429,10 @@ static const struct gr_lock_grant *read_grant(struct gr_field_in *in)
     grant->pen.actor.run = gr_read_u64(&in->reader);
     grant->pen.member = gr_field_read_varint(in, GR_MEMBER_ID_MAX);
     grant->pen.over = gr_field_read_varint(in, UINT32_MAX);
+    if (gr_actor_is_strict(grant->pen.actor)) {
+        grant->term = read_time(in, true);
+        grant->now = read_wall(in);
+    }
     in->parts = true;
     grant->state = gr_field_read_record(in, GR_FIELD_VALUES_ANY);
     require(in, gr_record_has_needed_values(&grant->state));

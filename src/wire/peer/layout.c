@@ -216,6 +216,10 @@ void gr_word_encode(struct gr_writer *out, const struct gr_word *word)
     gr_write_u64(out, word->view);
     gr_write_u64(out, word->done);
     gr_write_u64(out, word->has);
+    if (word->patterns != 0) {
+        gr_write_u64(out, word->patterns);
+        gr_write_u64(out, word->cutoff);
+    }
     end(out, start);
 }
 
@@ -226,6 +230,11 @@ enum gr_err gr_word_decode(struct gr_bytes bytes, struct gr_word *ret)
     word.view = gr_read_u64(&in);
     word.done = gr_read_u64(&in);
     word.has = gr_read_u64(&in);
+    if (gr_reader_left(&in) > 0) {
+        word.patterns = gr_read_u64(&in);
+        word.cutoff = gr_read_u64(&in);
+        in.bad |= word.patterns == 0;
+    }
     if (!gr_reader_done(&in))
         return GR_ERR_MALFORMED;
     *ret = word;

@@ -83,11 +83,11 @@ static void on_committed(struct gr_node *node, const struct gr_asker *asker,
     gr_transaction_wake(node, tx);
 }
 
-static void send_key(struct gr_node *node, struct gr_transaction *tx, struct gr_used_key *key)
+static void send_part(
+    struct gr_node *node, struct gr_transaction *tx, struct gr_used_key *key, uint32_t parts)
 {
-    gr_assert(tx->error.err == GR_OK || (tx->wrote && !tx->ordered));              // commit-3
-    gr_assert(key->in_dirty.in || (key->locked && tx->round == GR_ROUND_RELEASE)); // commit-4
     struct gr_command command = gr_transaction_command(tx, key, GR_COMMAND_COMMIT);
+    command.parts = parts;
     command.draft = key->copy.draft.record;
     command.counts = key->counts;
     command.time_us = gr_transaction_time(node);
@@ -112,6 +112,19 @@ static void send_key(struct gr_node *node, struct gr_transaction *tx, struct gr_
     gr_transaction_drop_copy(node, tx, key);
     if (shared != NULL)
         gr_shared_release(shared);
+}
+
+// strict_commit-1. A changed strict key is sent with the other keys of its partition.
+static void send_key(struct gr_node *node, struct gr_transaction *tx, struct gr_used_key *key)
+{
+    gr_assert(tx->error.err == GR_OK || (tx->wrote && !tx->ordered));              // commit-3
+    gr_assert(key->in_dirty.in || (key->locked && tx->round == GR_ROUND_RELEASE)); // commit-4
+    uint32_t parts = 1;
+    for (const struct gr_used_key *other = key->next_part;
+         other != NULL && other != key && key->in_dirty.in; other = other->next_part)
+        parts++;
+    for (uint32_t i = 0; i < parts; i++, key = key->next_part)
+        send_part(node, tx, key, parts);
 }
 
 // NULL: there is none for now.

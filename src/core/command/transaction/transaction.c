@@ -172,6 +172,8 @@ static void on_locked(struct gr_node *node, const struct gr_asker *asker,
     tx->loading--;
     if (grant != NULL) {
         gr_transaction_note_time(node, result->time_us);
+        if (tx->has_strict || grant->term != 0)
+            gr_strict_on_grant(node, tx, key, grant, !key->locked);
         tx->locked += !key->locked;
         key->locked = true;
         key->coordinator = grant->coordinator;
@@ -239,7 +241,11 @@ static bool may_change(struct gr_node *node, const struct gr_used_key *key,
         *ret_refusal = (struct gr_result){.outcome = GR_REJECTED, .err = key->refusal};
         return false;
     }
-    return key->in_dirty.in ||
+    if (key->term == 0 && gr_dots_are_closed(node, &key->key)) {
+        *ret_refusal = (struct gr_result){.outcome = GR_REJECTED, .err = GR_ERR_STRICT_CLOSED};
+        return false;
+    }
+    return key->in_dirty.in || key->term != 0 ||
            gr_put_is_possible(node, asker, &key->key,
                &(struct gr_write){.w = key->w, .pw = key->pw, .dw = key->dw}, ret_refusal);
 }
@@ -335,6 +341,8 @@ static enum progress run(struct gr_node *node, struct gr_transaction *tx, struct
         gr_transaction_drop_copy(node, tx, key);
     }
     struct gr_wall now = GR_RULE(node, MANY_TIMES) ? tx->tag.time : node->wall; // transaction-2
+    if (key->expires.ms != 0 && now.ms >= key->expires.ms && GR_RULE(node, STRICT_EXPIRES_EARLY))
+        now = key->granted; // strict_task-2
     struct gr_record seen;
     if (key->exceptions != NULL
             ? !gr_exceptions_are_found(node, key, ret_scope)
@@ -350,7 +358,7 @@ static enum progress run(struct gr_node *node, struct gr_transaction *tx, struct
         .conditional = key->was_read,
         .replicas_differ = key->replicas_differ && gr_decide_removes(request),
         .defers_limit = GR_RULE(node, STEP_LIMITED)};
-    gr_decide(node, &decision);
+    (key->term != 0 ? gr_strict_decide : gr_decide)(node, &decision);
     if (!gr_transaction_check_degraded(node, tx, key, &decision)) {
         restart_strictly(tx);
         return WAITS;
@@ -527,6 +535,8 @@ static void forget_state(struct gr_node *node, struct gr_transaction *tx, struct
 static void begin_round(struct gr_node *node, struct gr_transaction *tx, enum gr_round round)
 {
     enum gr_err err = gr_transaction_check_sizes(node, tx);
+    if (err == GR_OK && tx->has_strict)
+        err = gr_strict_link_parts(node, tx);
     if (err == GR_OK)
         gr_commit_begin(node, tx, round);
     else

@@ -108,6 +108,7 @@ struct gr_command gr_transaction_command(
         .transaction = tx->call.id,
         .age = tx->tag.age,
         .shares = key->is_shared && kind == GR_COMMAND_LOCK,
+        .linearizable = key->term != 0,
         .local = key->locked && key->local,
         .refusal = key->locked ? key->refusal : GR_OK};
 }

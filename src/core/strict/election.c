@@ -1,0 +1,272 @@
+// Makes this node the coordinator of a partition: a poll, and then the first phase of Paxos.
+//
+// Safety depends only on election-1. The poll changes no row, so a node that cannot win disturbs nobody.
+//
+//   election-1  The candidate adopts the highest state among the promises, once a majority of that state's voters
+//       has promised. It asks the owners, the voters that it learns of, and finally all members.
+//   election-2  A coordinator that the candidate reaches decides whether it yields (term-6). The candidate waits
+//       until that coordinator's commands have ended.
+//   election-3  If only another member reaches the coordinator, the candidate withdraws, unless its command
+//       insists. One cut link would otherwise depose two nodes in turn.
+//   election-4  A candidate that lacks a settled write serves no command. Pending writes do not count, because
+//       after a crash all survivors can lack them.
+//   election-5  Its scrub and an exchange become urgent once a command has tried all owners.
+//
+// Owns: nothing.
+#include "core/strict/term.h"
+
+enum { BUSY_MS = 2, LOOK_MS = 20 };
+
+// term-4.
+bool gr_election_is_fit(const struct gr_node *node, uint32_t partition, uint64_t settled)
+{
+    const struct gr_partition *p = &node->partition[partition];
+    return gr_holder_shows(node, partition) && gr_holder_takes(node, partition) &&
+           p->damage == NULL && !gr_unverified(node, partition) &&
+           (gr_clock_base(&p->clock, GR_STRICT_ACTOR) >= settled ||
+               !GR_RULE(node, STRICT_READS_BEHIND)) &&
+           (gr_clock_horizon(&p->clock) >= gr_patterns_horizon(&node->patterns) ||
+               !GR_RULE(node, STRICT_HORIZON_IGNORED));
+}
+
+bool gr_election_avoids_voter(const struct gr_node *node, uint32_t partition)
+{
+    struct gr_preference list = gr_holder_list(node, partition);
+    for (uint8_t i = 0; i < list.n; i++)
+        if (gr_health_rank(node, list.voter[i]) > 0)
+            return true;
+    return false;
+}
+
+// election-2. A candidate that avoids another voter does not replace a healthy coordinator.
+static enum gr_bid bid_of(const struct gr_node *node, const struct gr_term *term, uint16_t member)
+{
+    bool is_worse =
+        gr_election_avoids_voter(node, term->partition) &&
+        (gr_health_rank(node, member) == 0 || gr_health_is_demoted(node, node->config.self));
+    return is_worse && !term->is_upkeep && !term->candidacy.insists ? GR_BID_NONE
+                                                                    : term->candidacy.bid;
+}
+
+// ---- asking ------------------------------------------------------------------------------------
+
+static void send_question(struct gr_node *node, struct gr_term *term, uint16_t member)
+{
+    struct gr_ballot ballot = {.kind = GR_BALLOT_PREPARE, .epoch = term->epoch};
+    if (term->stage == GR_TERM_POLLS)
+        ballot = (struct gr_ballot){.kind = GR_BALLOT_POLL, .bid = bid_of(node, term, member)};
+    gr_elector_of(node, term, member)->is_asked = true;
+    gr_elector_ask(node, term, member, term->question, &ballot);
+}
+
+static void ask(struct gr_node *node, struct gr_term *term, int member)
+{
+    if (member >= 0 && !node->ring->member[member].gone &&
+        !gr_elector_of(node, term, (uint16_t)member)->is_asked)
+        send_question(node, term, (uint16_t)member);
+}
+
+static void ask_voters(struct gr_node *node, struct gr_term *term, struct gr_strict_state state)
+{
+    for (uint8_t i = 0; i < state.voters.count; i++)
+        ask(node, term, gr_ring_find(node->ring, state.voters.voter[i].member));
+    for (uint8_t i = 0; i < state.next.count; i++)
+        ask(node, term, gr_ring_find(node->ring, state.next.voter[i].member));
+}
+
+// election-1.
+static void ask_more(struct gr_node *node, struct gr_term *term)
+{
+    struct gr_preference list = gr_holder_list(node, term->partition);
+    ask(node, term, node->config.self);
+    for (uint8_t i = 0; i < list.n; i++) {
+        ask(node, term, list.member[i]);
+        ask(node, term, list.voter[i]);
+    }
+    ask_voters(node, term, gr_strict_of(node, term->partition)->row.state);
+    ask_voters(node, term, term->state);
+    for (uint16_t m = 0; m < node->ring->member_count && term->asks_all; m++)
+        ask(node, term, m);
+    if (!gr_instant_reached(node->now, term->resend_at))
+        return;
+    term->resend_at = gr_instant_after(node->now, gr_span_ms(GR_STRICT_RESEND_MS));
+    for (uint16_t m = 0; m < term->elector_count; m++)
+        if (term->elector[m].is_asked && !term->elector[m].has_answered)
+            send_question(node, term, m);
+}
+
+static bool is_awaited(struct gr_node *node, const struct gr_term *term, uint16_t member)
+{
+    const struct gr_elector *elector = &term->elector[member];
+    if (!elector->is_asked || elector->has_answered || !gr_reach_is_reachable(node, member))
+        return false;
+    if (member != node->config.self && node->now.ns > term->began.ns + gr_span_ms(LOOK_MS / 2).ns)
+        gr_reach_suspect(node, member);
+    return true;
+}
+
+static bool awaits_any(struct gr_node *node, const struct gr_term *term)
+{
+    bool awaits = false;
+    for (uint16_t m = 0; m < term->elector_count; m++)
+        awaits |= is_awaited(node, term, m);
+    return awaits;
+}
+
+static void begin_stage(struct gr_node *node, struct gr_term *term, enum gr_term_stage stage)
+{
+    term->stage = stage;
+    term->began = node->now;
+    term->resend_at = gr_instant_after(node->now, gr_span_ms(GR_STRICT_RESEND_MS));
+    term->question = gr_node_id(node);
+    for (uint16_t m = 0; m < term->elector_count; m++)
+        term->elector[m] = (struct gr_elector){0};
+}
+
+// ---- the poll ----------------------------------------------------------------------------------
+
+struct poll {
+    struct gr_epoch promised; // the highest
+    bool is_reached;          // its coordinator, by a member that has answered
+    bool has_busy;
+    uint64_t settled;
+};
+
+static struct poll sum_up(const struct gr_term *term)
+{
+    struct poll poll = {0};
+    for (const struct gr_elector *at = term->elector; at < term->elector + term->elector_count;
+         at++) {
+        int order = gr_epoch_compare(at->vote.promised, poll.promised);
+        poll.is_reached =
+            (order <= 0 && poll.is_reached) || (order >= 0 && at->vote.reaches_coordinator);
+        poll.promised = order > 0 ? at->vote.promised : poll.promised;
+        poll.settled = GR_MAX(poll.settled, at->vote.settled);
+        poll.has_busy |= at->is_busy;
+    }
+    return poll;
+}
+
+static bool has_answered(const struct gr_node *node, const struct gr_term *term, uint16_t member,
+    const struct gr_voter_id *voter)
+{
+    (void)node, (void)voter;
+    return term->elector[member].has_answered && !term->elector[member].has_refused;
+}
+
+// This node's state may be outdated, and the voters may not have followed the ring yet.
+static bool may_win(struct gr_node *node, struct gr_term *term)
+{
+    const uint16_t *owner = gr_ring_owners(node->ring, term->partition);
+    int owners = 0;
+    for (uint8_t i = 0; i < node->ring->n; i++)
+        owners += has_answered(node, term, owner[i], NULL);
+    return 2 * owners > node->ring->n ||
+           gr_electors_have_majority(
+               node, term, &gr_strict_of(node, term->partition)->row.state, has_answered);
+}
+
+// election-4, election-5. All answers have arrived.
+static enum gr_err check_replica(struct gr_node *node, struct gr_term *term, uint64_t settled)
+{
+    const struct gr_strict_partition *at = gr_strict_of(node, term->partition);
+    term->lacks_writes = term->asks_all = gr_restart_are_lost(node, term, settled);
+    if (term->lacks_writes) {
+        gr_restart_set_refusing(node, term->partition, true);
+        return at->accepts_loss || node->config.is_volatile ? GR_OK : GR_ERR_STRICT_LOST;
+    }
+    if (term->candidacy.is_urgent || at->is_refusing)
+        (void)gr_restart_want_exchange(node, term);
+    return term->is_upkeep ? GR_OK : GR_ERR_NOT_COORDINATOR;
+}
+
+static enum gr_err go_on_polling(struct gr_node *node, struct gr_term *term)
+{
+    struct poll poll = sum_up(term);
+    int coordinator = gr_epoch_member(node, poll.promised);
+    ask(node, term, coordinator);
+    if (poll.has_busy) { // election-2
+        term->resend_at.ns = GR_MIN(term->resend_at.ns, node->now.ns + gr_span_ms(BUSY_MS).ns);
+        gr_strict_wake_at(node, &term->timer, term->resend_at.ns);
+    }
+    bool is_heard = coordinator >= 0 && term->elector[coordinator].has_answered;
+    if (coordinator >= 0 && is_awaited(node, term, (uint16_t)coordinator) &&
+        gr_health_is_awaited(node, (uint16_t)coordinator) && GR_RULE(node, STRICT_UNANNOUNCED))
+        return GR_OK;
+    if (!is_heard && poll.is_reached && !term->candidacy.insists &&
+        GR_RULE(node, STRICT_DUEL)) // election-3
+        return GR_ERR_NOT_COORDINATOR;
+    bool is_fit = gr_election_is_fit(node, term->partition, poll.settled);
+    if ((!is_fit || !may_win(node, term)) && awaits_any(node, term))
+        return GR_OK;
+    if (!may_win(node, term))
+        return GR_ERR_STRICT_QUORUM;
+    enum gr_err err = is_fit ? GR_OK : check_replica(node, term, poll.settled);
+    if (err != GR_OK)
+        return err;
+    term->epoch = (struct gr_epoch){poll.promised.number + 1, node->config.run};
+    begin_stage(node, term, GR_TERM_PREPARES);
+    gr_term_wake(node, term, 0);
+    return GR_OK;
+}
+
+// ---- the promises ------------------------------------------------------------------------------
+
+static bool has_promised(const struct gr_node *node, const struct gr_term *term, uint16_t member,
+    const struct gr_voter_id *voter)
+{
+    (void)node;
+    return term->elector[member].has_promised && term->elector[member].vote.row == voter->row;
+}
+
+static bool have_all_promised(const struct gr_node *node, struct gr_term *term)
+{
+    for (uint16_t m = 0; m < node->ring->member_count; m++)
+        if (!node->ring->member[m].gone && !gr_elector_of(node, term, m)->has_promised)
+            return false;
+    return true;
+}
+
+// restart-1. A replica has a write that the highest state does not know.
+static bool is_overtaken(const struct gr_term *term)
+{
+    for (uint16_t m = 0; m < term->elector_count; m++)
+        if (term->elector[m].has_promised &&
+            term->elector[m].vote.replica.highest > term->state.last)
+            return true;
+    return false;
+}
+
+// election-1. A term that may change the voters needs the promises of all owners.
+static enum gr_err go_on_preparing(struct gr_node *node, struct gr_term *term)
+{
+    bool wins = gr_electors_have_majority(node, term, &term->state, has_promised) &&
+                !term->lacks_writes && !is_overtaken(term);
+    if ((!wins || term->is_upkeep) && awaits_any(node, term))
+        return GR_OK;
+    if (!wins && !term->asks_all) {
+        term->asks_all = true;
+        gr_term_wake(node, term, 0);
+        return GR_OK;
+    }
+    if (!wins && !have_all_promised(node, term) && GR_RULE(node, STRICT_FOUNDED_BY_FEW))
+        return GR_ERR_STRICT_QUORUM;
+    enum gr_err err = wins ? GR_OK : gr_restart_make_state(node, term);
+    if (err == GR_OK)
+        term->stage = GR_TERM_RECOVERS;
+    return err;
+}
+
+enum gr_err gr_election_go_on(struct gr_node *node, struct gr_term *term)
+{
+    gr_assert(term->stage <= GR_TERM_PREPARES);
+    if (term->question == 0)
+        begin_stage(node, term, GR_TERM_POLLS);
+    if (term->is_opposed)
+        return GR_ERR_NOT_COORDINATOR;
+    if (node->now.ns - term->began.ns >= node->config.write_timeout.ns)
+        return GR_ERR_STRICT_QUORUM;
+    gr_term_wake(node, term, LOOK_MS);
+    ask_more(node, term);
+    return term->stage == GR_TERM_POLLS ? go_on_polling(node, term) : go_on_preparing(node, term);
+}

@@ -1,0 +1,160 @@
+// Creates the first state of a partition, and a new one after the old one is lost.
+//
+//   restart-1  A partition refuses if all members have promised and no state has a majority, or if a replica has
+//       a write beyond that state. It also refuses if no replica has all settled writes and exchanges cannot help.
+//   restart-2  A first state is created only while no pattern has ever been strict, and only if every member has
+//       promised and has none.
+//   restart-3  A refusing partition restarts if the operator accepts the loss, or if every store is in memory.
+//       All replicas must first have the same writes.
+//   restart-4  The new state keeps the pending writes that the replicas lack. Its last number is far above every
+//       number that can have been used. This node's clock closes the gaps, and exchanges spread that.
+//
+// Owns: nothing.
+#include "core/strict/term.h"
+
+enum { GAP_BITS = 32, BITS_PER_SECOND = 24 };
+
+void gr_restart_set_refusing(struct gr_node *node, uint32_t partition, bool is_refusing)
+{
+    struct gr_strict_partition *at = gr_strict_of(node, partition);
+    at->accepts_loss &= is_refusing;
+    if (at->is_refusing == is_refusing)
+        return;
+    at->is_refusing = is_refusing;
+    node->stats.strict_refusing += is_refusing ? 1 : -1U;
+    gr_upkeep_wake(node, 0);
+    if (is_refusing && !node->config.is_volatile)
+        gr_node_emit(node, &(struct gr_effect){.type = GR_EFFECT_LOG,
+                               .partition = partition,
+                               .text = "strict keys are refused, because a majority of the voters' "
+                                       "disks or all copies of a write are lost"});
+}
+
+bool gr_node_is_refusing(const struct gr_node *node, uint32_t partition)
+{
+    gr_assert(partition < node->ring->partitions);
+    return node->strict != NULL && node->strict->partition[partition].is_refusing;
+}
+
+// The member whose writes differ from this node's and that has the most of them, or -1.
+static int find_source(const struct gr_node *node, struct gr_term *term)
+{
+    uint64_t own = gr_elector_of(node, term, node->config.self)->vote.replica.digest;
+    int best = -1;
+    for (uint16_t m = 0; m < term->elector_count; m++) {
+        const struct gr_replica_summary *replica = &term->elector[m].vote.replica;
+        if (replica->exists && replica->digest != own &&
+            (best < 0 || replica->base > term->elector[best].vote.replica.base))
+            best = m;
+    }
+    return best;
+}
+
+bool gr_restart_want_exchange(struct gr_node *node, struct gr_term *term)
+{
+    struct gr_strict_partition *at = gr_strict_of(node, term->partition);
+    int source = find_source(node, term);
+    if (source < 0 || !gr_holder_has(node, term->partition))
+        return source >= 0;
+    node->strict->exchanges += !at->wants_exchange;
+    at->wants_exchange = true;
+    at->source = (uint16_t)source;
+    gr_unverified_hurry(node, term->partition);
+    gr_node_call_for(node, GR_TIMER_SCHEDULE);
+    return true;
+}
+
+// Every member that may have data of the partition has answered, and none expects more.
+static bool are_replicas_final(const struct gr_node *node, struct gr_term *term)
+{
+    for (uint16_t m = 0; m < node->ring->member_count; m++) {
+        const struct gr_elector *elector = gr_elector_of(node, term, m);
+        bool matters = elector->is_asked ||
+                       (!node->ring->member[m].gone && gr_holder_says(node, m, term->partition));
+        if (matters &&
+            (!elector->has_answered || elector->has_refused || elector->vote.replica.is_lacking))
+            return false;
+    }
+    return true;
+}
+
+// restart-1.
+bool gr_restart_are_lost(const struct gr_node *node, struct gr_term *term, uint64_t settled)
+{
+    struct gr_replica_summary own = gr_elector_of(node, term, node->config.self)->vote.replica;
+    return own.exists && own.base < settled && are_replicas_final(node, term) &&
+           find_source(node, term) < 0;
+}
+
+// restart-3.
+static bool may_restart(struct gr_node *node, const struct gr_term *term)
+{
+    bool is_volatile = true;
+    for (uint16_t m = 0; m < term->elector_count; m++)
+        is_volatile &= !term->elector[m].has_promised || term->elector[m].vote.is_volatile;
+    return is_volatile || gr_strict_of(node, term->partition)->accepts_loss ||
+           !GR_RULE(node, STRICT_RESTARTS_UNASKED);
+}
+
+// restart-4.
+static void close_gaps(struct gr_node *node, const struct gr_term *term)
+{
+    struct gr_partition *p = &node->partition[term->partition];
+    const struct gr_strict_state *state = &term->state;
+    uint64_t first = 1;
+    for (uint32_t i = 0; i <= state->pending_count; i++) {
+        uint64_t end = i < state->pending_count ? state->pending[i].number : state->last + 1;
+        if (first < end)
+            gr_clock_add_interval(&p->clock, GR_STRICT_ACTOR, (struct gr_interval){first, end - 1});
+        first = end + 1;
+    }
+    p->hashed = false;
+    p->doubtful = true; // absence-1
+    gr_leftover_moved(p, GR_STRICT_ACTOR);
+    const struct gr_clock_row *row = gr_clock_row(&p->clock, GR_STRICT_ACTOR);
+    struct gr_store_write write = gr_holder_row(node, term->partition, &row, 1);
+    gr_node_emit(node, &(struct gr_effect){.type = GR_EFFECT_WRITE, .write = &write});
+}
+
+// restart-4. The clock covers the numbers that lost stores may have used.
+static void skip_numbers(struct gr_node *node, struct gr_term *term)
+{
+    struct gr_strict_state *state = &term->state;
+    struct gr_strict_write *pending = (struct gr_strict_write *)state->pending;
+    uint32_t kept = 0;
+    for (uint32_t i = 0; i < state->pending_count; i++)
+        if (!gr_clock_has(&node->partition[term->partition].clock,
+                &(struct gr_dot){GR_STRICT_ACTOR, pending[i].number}))
+            pending[kept++] = pending[i];
+    state->pending_count = kept;
+    uint64_t known = GR_MAX(state->last, gr_voter_summarize(node, term->partition).highest);
+    if (GR_RULE(node, STRICT_NUMBERS_REUSED))
+        state->last = GR_MAX(known + (UINT64_C(1) << GAP_BITS),
+            (uint64_t)GR_MIN(node->wall.ms / 1000, (int64_t)UINT32_MAX) << BITS_PER_SECOND);
+    close_gaps(node, term);
+}
+
+enum gr_err gr_restart_make_state(struct gr_node *node, struct gr_term *term)
+{
+    struct gr_strict_state *state = &term->state;
+    struct gr_voter_set owners;
+    if (!gr_electors_owners(node, term, &owners) || state->ring > node->ring->version)
+        return GR_ERR_STRICT_QUORUM;
+    bool is_first = state->sequence == 0 && gr_patterns_horizon(&node->patterns) == 0; // restart-2
+    if (!is_first) {
+        gr_restart_set_refusing(node, term->partition, true);
+        if (!may_restart(node, term))
+            return GR_ERR_STRICT_LOST;
+        if (gr_restart_want_exchange(node, term) || !are_replicas_final(node, term) ||
+            !gr_holder_owns(node, term->partition) || !gr_election_is_fit(node, term->partition, 0))
+            return GR_ERR_NOT_COORDINATOR;
+        skip_numbers(node, term);
+        gr_node_emit(node, &(struct gr_effect){.type = GR_EFFECT_LOG,
+                               .partition = term->partition,
+                               .text = "strict keys are served again, from the remaining copies"});
+    }
+    state->voters = owners;
+    state->next.count = 0;
+    state->ring = node->ring->version;
+    return GR_OK;
+}

@@ -1,0 +1,92 @@
+// The agreement on strict writes: Paxos on one row per partition (docs/internals/strict.md).
+//
+// A coordinator's time in office in one partition is a term. A command uses it in three steps:
+//
+//   gr_term_enter -> read this node's replica -> (gr_term_write ->) gr_term_await -> reply
+#ifndef GR_CORE_STRICT_STRICT_H
+#define GR_CORE_STRICT_STRICT_H
+
+#include "core/replica/replica.h"
+
+// A command that waits for a term. Its owner sets `done`, which is called once, and never from the function
+// that starts the wait. The error is GR_ERR_STRICT_UNKNOWN if the command's writes may still take effect.
+struct gr_strict_wait {
+    void (*done)(struct gr_node *node, struct gr_strict_wait *wait, enum gr_err err);
+    struct gr_list_node link;
+    struct gr_list *list;
+    uint64_t round, last; // It waits for that round, and for the writes up to that number.
+};
+
+// Does nothing unless it waits.
+static inline void gr_strict_wait_cancel(struct gr_strict_wait *wait)
+{
+    if (wait->link.in)
+        gr_list_remove(wait->list, &wait->link);
+}
+
+// What a command asks of an election.
+struct gr_candidacy {
+    enum gr_bid bid;
+    bool insists;   // election-3
+    bool is_urgent; // election-5
+};
+
+struct gr_term;
+
+// ---- term.c ------------------------------------------------------------------------------------
+
+// The term in which a command may read this node's replica now, or NULL (term-4). `has_locks`: its transaction has.
+struct gr_term *gr_term_serving(struct gr_node *node, uint32_t partition, bool has_locks);
+// There is no such term. With GR_OK, `wait` waits for an election.
+GR_MUST_USE enum gr_err gr_term_enter(struct gr_node *node, uint32_t partition,
+    const struct gr_candidacy *candidacy, struct gr_strict_wait *wait);
+// No other term has it, and it is not 0.
+uint64_t gr_term_id(const struct gr_term *term);
+// The dot of the latest chosen write. Its counter may be 0.
+struct gr_dot gr_term_chosen(const struct gr_term *term);
+// A majority of the voters is below the disk reserve.
+bool gr_term_lacks_space(const struct gr_node *node, struct gr_term *term);
+// GR_OK if writes of that gr_strict_weight may be added in this step.
+GR_MUST_USE enum gr_err gr_term_admits(const struct gr_term *term, size_t weight);
+// Adds the draft to the next proposal. Commands of that key wait until this replica has it. `later`, which may be
+// NULL, is told the acknowledgements beyond a majority.
+void gr_term_write(struct gr_node *node, struct gr_term *term, const struct gr_key *key,
+    const struct gr_record *draft, const struct gr_asker *later);
+// term-3. With `writes`, the command has added writes in this step.
+void gr_term_await(
+    struct gr_node *node, struct gr_term *term, struct gr_strict_wait *wait, bool writes);
+
+void gr_term_timer(struct gr_node *node, struct gr_timer *timer);
+void gr_term_on_ballot(struct gr_node *node, uint16_t peer, const struct gr_message *message);
+
+// ---- election.c, electors.c, delivery.c, voter.c -----------------------------------------------
+
+// This node cannot reach a voter of the partition, or has demoted one.
+bool gr_election_avoids_voter(const struct gr_node *node, uint32_t partition);
+void gr_electors_on_vote(struct gr_node *node, uint16_t peer, const struct gr_message *message);
+// What a write counts for in the limits of ballot.h.
+size_t gr_strict_weight(const struct gr_key *key, const struct gr_record *write);
+void gr_delivery_on_ack(
+    struct gr_node *node, struct gr_call *call, uint16_t peer, const struct gr_message *message);
+void gr_voter_on_synced(struct gr_node *node);
+
+// ---- upkeep.c ----------------------------------------------------------------------------------
+
+void gr_upkeep_timer(struct gr_node *node);
+// The ring has changed, or the node has loaded its store.
+void gr_upkeep_soon(struct gr_node *node);
+void gr_upkeep_on_ballot(struct gr_node *node, uint16_t peer, const struct gr_message *message);
+void gr_upkeep_on_old_copy(struct gr_node *node);
+void gr_upkeep_on_accept_loss(struct gr_node *node);
+// upkeep-3. This node must keep its replica, so that it stays in the cluster.
+bool gr_upkeep_needs_member(const struct gr_node *node, uint32_t partition);
+// gr_transfer_view.voting.
+uint32_t gr_upkeep_count_changes(const struct gr_node *node);
+// Takes the next exchange that an election has asked for and that `may_start` admits. False: there is none.
+bool gr_upkeep_next_exchange(struct gr_node *node,
+    bool (*may_start)(struct gr_node *node, uint16_t peer, uint32_t partition), uint16_t *ret_peer,
+    uint32_t *ret_partition);
+// Before the calls of the node are freed.
+void gr_strict_deinit(struct gr_node *node);
+
+#endif

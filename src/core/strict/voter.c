@@ -1,0 +1,237 @@
+// A voter: the acceptor of Paxos, with one row for each partition.
+//
+//   voter-1  It refuses ballots of an epoch below its promise, and keeps the state with the highest version.
+//   voter-2  It syncs its row before it answers a request for a promise or a proposal. It refuses if it has
+//       promised a later epoch meanwhile.
+//   voter-3  A vote belongs to the id of the row. A missing row gets a new id, and so does each row of a store
+//       that is an old copy of itself. The node then has no vote until the voters change (term-7).
+//
+// Owns: node->strict, the rows, and the answers that wait for the disk. Limits: GR_STRICT_PENDING_BYTES_MAX a row.
+#include "base/hash.h"
+#include "core/strict/term.h"
+
+enum { UPKEEP_MS = 50 };
+
+struct answer {
+    struct gr_list_node link;
+    gr_vote_taker *tell;
+    uint64_t id, write;
+    struct gr_epoch epoch;
+    uint32_t partition;
+    uint16_t member;
+    enum gr_ballot_kind kind;
+};
+
+struct gr_strict_partition *gr_strict_of(struct gr_node *node, uint32_t partition)
+{
+    gr_assert(partition < node->ring->partitions);
+    if (node->strict == NULL) {
+        struct gr_strict *strict = node->strict = gr_hook_memory(NULL, sizeof *strict);
+        *strict = (struct gr_strict){.timer.kind = GR_TIMER_UPKEEP};
+        strict->partition =
+            gr_hook_memory(NULL, node->ring->partitions * sizeof *strict->partition);
+        for (uint32_t p = 0; p < node->ring->partitions; p++)
+            strict->partition[p] = (struct gr_strict_partition){0};
+    }
+    return &node->strict->partition[partition];
+}
+
+// ---- the row -----------------------------------------------------------------------------------
+
+struct gr_strict_state gr_strict_state_copy(
+    struct gr_arena *arena, const struct gr_strict_state *state)
+{
+    struct gr_strict_state copy = *state;
+    struct gr_strict_write *write =
+        state->pending_count == 0
+            ? NULL
+            : gr_arena_array(arena, struct gr_strict_write, state->pending_count);
+    for (uint32_t i = 0; i < state->pending_count; i++)
+        write[i] = (struct gr_strict_write){state->pending[i].number,
+            gr_key_copy(arena, &state->pending[i].key),
+            gr_record_copy(arena, &state->pending[i].delta, false)};
+    copy.pending = write;
+    return copy;
+}
+
+static void keep_state(
+    struct gr_node *node, struct gr_strict_partition *at, const struct gr_strict_state *state)
+{
+    node->memory -= at->arena.bytes;
+    gr_arena_deinit(&at->arena);
+    at->row.state = gr_strict_state_copy(&at->arena, state);
+    node->memory += at->arena.bytes;
+    at->accepted = node->now;
+}
+
+static void write_row(struct gr_node *node, uint32_t partition)
+{
+    struct gr_strict_partition *at = gr_strict_of(node, partition);
+    while (at->row.id == 0) // voter-3
+        at->row.id = GR_RULE(node, STRICT_ID_REUSED) ? gr_random_next(&node->random) : 1;
+    at->written = ++node->writes;
+    struct gr_store_write write = {
+        .number = at->written, .partition = partition, .voter = &at->row, .sync = true};
+    gr_node_emit(node, &(struct gr_effect){.type = GR_EFFECT_WRITE, .write = &write});
+}
+
+void gr_node_load_voter(struct gr_node *node, uint32_t partition, const struct gr_voter_row *row)
+{
+    gr_assert(!node->begun && row->id != 0);
+    struct gr_strict_partition *at = gr_strict_of(node, partition);
+    at->row = *row;
+    keep_state(node, at, &row->state);
+}
+
+void gr_voter_forget(struct gr_node *node, uint32_t partition)
+{
+    struct gr_strict_partition *at = gr_strict_of(node, partition);
+    if (at->row.id == 0 || !GR_RULE(node, STRICT_OLD_COPY_VOTES))
+        return;
+    at->row.id = 0;
+    write_row(node, partition);
+}
+
+// ---- answers -----------------------------------------------------------------------------------
+
+int gr_epoch_member(const struct gr_node *node, struct gr_epoch epoch)
+{
+    for (uint16_t m = 0; m < node->ring->member_count && epoch.number > 0; m++)
+        if (epoch.run == (m == node->config.self ? node->config.run : node->peer[m].run))
+            return m;
+    return -1;
+}
+
+struct gr_replica_summary gr_voter_summarize(struct gr_node *node, uint32_t partition)
+{
+    const struct gr_partition *p = &node->partition[partition];
+    const struct gr_clock_row *row = gr_clock_row(&p->clock, GR_STRICT_ACTOR);
+    struct gr_replica_summary summary = {.exists = gr_holder_has(node, partition),
+        .is_lacking = p->damage != NULL || gr_source_is_wanted(node, partition),
+        .digest = gr_clock_horizon(&p->clock) < gr_patterns_horizon(&node->patterns)};
+    if (row == NULL)
+        return summary;
+    summary.base = row->base;
+    summary.highest =
+        row->interval_count > 0 ? row->interval[row->interval_count - 1].last : row->base;
+    summary.digest = gr_hash64(gr_bytes(row->interval, row->interval_count * sizeof *row->interval),
+        2 * row->base + summary.digest);
+    return summary;
+}
+
+// Another node asks because it suspects the coordinator.
+static bool reaches_coordinator(struct gr_node *node, struct gr_epoch epoch)
+{
+    int member = gr_epoch_member(node, epoch);
+    if (member < 0 || member == node->config.self || node->peer[member].draining)
+        return false;
+    gr_reach_suspect(node, (uint16_t)member);
+    return gr_health_is_awaited(node, (uint16_t)member);
+}
+
+// voter-1.
+static bool is_outdated(const struct gr_node *node, const struct answer *answer)
+{
+    const struct gr_voter_row *row = &node->strict->partition[answer->partition].row;
+    return answer->kind != GR_BALLOT_POLL && gr_epoch_compare(answer->epoch, row->promised) < 0 &&
+           GR_RULE(node, STRICT_PROMISE_BROKEN);
+}
+
+static void send_answer(struct gr_node *node, const struct answer *answer, enum gr_err status)
+{
+    const struct gr_voter_row *row = &gr_strict_of(node, answer->partition)->row;
+    struct gr_vote_reply vote = {.row = row->id,
+        .promised = row->promised,
+        .settled = gr_strict_state_settled(&row->state),
+        .is_low = node->low_space,
+        .is_volatile = node->config.is_volatile};
+    if (status == GR_OK && is_outdated(node, answer))
+        status = GR_ERR_NOT_COORDINATOR;
+    if (answer->kind == GR_BALLOT_POLL)
+        vote.reaches_coordinator = reaches_coordinator(node, row->promised);
+    if (answer->kind <= GR_BALLOT_PREPARE)
+        vote.replica = gr_voter_summarize(node, answer->partition);
+    if (answer->kind == GR_BALLOT_PREPARE && status == GR_OK && row->state.sequence > 0)
+        vote.state = &row->state;
+    answer->tell(node, answer->member,
+        &(struct gr_message){.type = GR_MSG_VOTE,
+            .id = answer->id,
+            .status = status,
+            .partition = answer->partition,
+            .vote = &vote});
+}
+
+// voter-2.
+void gr_voter_on_synced(struct gr_node *node)
+{
+    while (node->strict->answers.first != NULL) {
+        struct answer *answer = GR_CONTAINER(node->strict->answers.first, struct answer, link);
+        if (answer->write > node->synced)
+            return;
+        gr_list_remove(&node->strict->answers, &answer->link);
+        send_answer(node, answer, GR_OK);
+        gr_hook_memory(answer, 0);
+    }
+}
+
+// voter-1.
+static void take(struct gr_node *node, uint32_t partition, const struct gr_ballot *ballot)
+{
+    struct gr_strict_partition *at = gr_strict_of(node, partition);
+    bool promises = gr_epoch_compare(ballot->epoch, at->row.promised) > 0;
+    bool accepts =
+        ballot->state != NULL && (gr_strict_state_is_later(ballot->state, &at->row.state) ||
+                                     !GR_RULE(node, STRICT_OLDER_ACCEPTED));
+    if (promises)
+        at->row.promised = ballot->epoch;
+    if (accepts) {
+        keep_state(node, at, ballot->state);
+        gr_upkeep_wake(node, UPKEEP_MS);
+    }
+    if (promises || accepts)
+        write_row(node, partition);
+}
+
+void gr_voter_vote(struct gr_node *node, uint16_t member, const struct gr_message *message,
+    enum gr_err status, gr_vote_taker *tell)
+{
+    const struct gr_ballot *ballot = message->ballot;
+    const struct gr_strict_partition *at = gr_strict_of(node, message->partition);
+    struct answer answer = {.tell = tell,
+        .id = message->id,
+        .epoch = ballot->epoch,
+        .partition = message->partition,
+        .member = member,
+        .kind = ballot->kind};
+    bool changes = ballot->kind == GR_BALLOT_PREPARE || ballot->kind == GR_BALLOT_PROPOSE;
+    if (status == GR_OK && ballot->kind != GR_BALLOT_CONFIRM)
+        status = node->store;
+    if (status != GR_OK || !changes || is_outdated(node, &answer)) {
+        send_answer(node, &answer, status);
+        return;
+    }
+    take(node, message->partition, ballot);
+    answer.write = at->written;
+    if (answer.write <= node->synced || !GR_RULE(node, STRICT_VOTE_UNSYNCED)) {
+        send_answer(node, &answer, GR_OK);
+        return;
+    }
+    struct answer *waiting = gr_hook_memory(NULL, sizeof *waiting);
+    *waiting = answer;
+    gr_list_append(&node->strict->answers, &waiting->link);
+}
+
+void gr_voter_deinit(struct gr_node *node)
+{
+    struct gr_strict *strict = node->strict;
+    for (struct gr_list_node *link; (link = gr_list_take(&strict->answers)) != NULL;)
+        gr_hook_memory(GR_CONTAINER(link, struct answer, link), 0);
+    for (uint32_t p = 0; p < node->ring->partitions; p++) {
+        node->memory -= strict->partition[p].arena.bytes;
+        gr_arena_deinit(&strict->partition[p].arena);
+    }
+    gr_timer_stop(&node->timers, &strict->timer);
+    gr_arena_deinit(&strict->arena);
+    gr_hook_memory(strict->partition, 0);
+    node->strict = gr_hook_memory(strict, 0);
+}
