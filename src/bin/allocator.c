@@ -25,3 +25,11 @@ __attribute__((constructor)) static void fit_small_limit(void)
     (void)mallctl("arena.0.dirty_decay_ms", NULL, NULL, &decay_ms, sizeof decay_ms);
     (void)mallctl("arenas.dirty_decay_ms", NULL, NULL, &decay_ms, sizeof decay_ms);
 }
+
+#define TEXT_OF(number) #number
+#define PURGE(arena)    "arena." TEXT_OF(arena) ".purge"
+
+void gr_machine_return_freed(void)
+{
+    (void)mallctl(PURGE(MALLCTL_ARENAS_ALL), NULL, NULL, NULL, 0);
+}

@@ -425,6 +425,9 @@ static void take_change(struct gr_node *node, const struct gr_event *event)
     case GR_EVENT_DETECTOR:
         gr_missed_on_detector(node, event->peer, !event->up);
         break;
+    case GR_EVENT_CACHE:
+        gr_cache_resize(node, (size_t)event->number);
+        break;
     case GR_EVENT_PATTERNS:
         gr_node_load_patterns(node, event->patterns);
         break;

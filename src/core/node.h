@@ -160,6 +160,7 @@ enum gr_event_type {
     GR_EVENT_SPACE,   // the disk is below its reserve (`status` GR_ERR_NO_SPACE), or not any more
     GR_EVENT_DETECTOR,    // the failure detector reports `peer` as down, or as `up`
     GR_EVENT_TIMEOUTS,    // the operator has changed this node's `timeouts`
+    GR_EVENT_CACHE,       // the record cache may take `number` bytes from now on
     GR_EVENT_PATTERNS,    // the host has saved `patterns`, which replace all earlier ones
     GR_EVENT_OLD_COPY,    // the store has turned out to be an old copy of itself (voter-3)
     GR_EVENT_ACCEPT_LOSS, // the operator restarts the partitions that refuse, on all members

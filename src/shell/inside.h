@@ -567,6 +567,11 @@ bool gr_restored_look(struct gr_server *server);
 // Between two runs. It does nothing unless a new ID is due.
 void gr_restored_change_id(struct gr_server *server);
 
+// ---- memory.c --------------------------------------------------------------------------------
+
+// Once a second.
+void gr_memory_look(struct gr_server *server);
+
 // ---- reload.c --------------------------------------------------------------------------------
 
 // SIGHUP. Logs the outcome.
@@ -590,7 +595,8 @@ struct gr_server {
     uv_timer_t stop;   // while stopping: looks whether all is done
     uint64_t started_ms, stop_ms, drain_ms, looked_ms;
     uint64_t memtable_bytes;
-    uint64_t moved; // MOVED replies so far, at the last look (shutdown-3)
+    uint64_t cache_withheld; // memory-2
+    uint64_t moved;          // MOVED replies so far, at the last look (shutdown-3)
     bool stopping, stopped;
     bool unsynced; // the final sync has failed, or the store had failed before
     bool removed;  // from the cluster: it stops

@@ -81,6 +81,7 @@ gr_shell_sources = files(
     'storage/writes.c',
     'listeners.c',
     'prepare.c',
+    'memory.c',
     'reload.c',
     'restored.c',
     'server.c',

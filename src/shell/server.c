@@ -513,9 +513,7 @@ static void on_second(uv_timer_t *timer)
     gr_trust_look(server);
     gr_logins_look(server);
     gr_audit_look(server);
-    gr_machine_limit_huge_pages(
-        (uint64_t)gr_config_number(server->config, GR_SETTING_HEADER_CACHE) +
-        (uint64_t)gr_config_number(server->config, GR_SETTING_CACHE) + server->memtable_bytes);
+    gr_memory_look(server);
 }
 
 // ---- starting --------------------------------------------------------------------------------

@@ -97,6 +97,19 @@ static void removed_keys(void)
     trio_expect(A, "GET small", "nil");
 }
 
+static void shrinks(void)
+{
+    write_keys();
+    trio_check(
+        gr_node_stats(trio_node(A)).cache_bytes > SMALL_CACHE_BYTES, "all values are cached");
+    trio_event(A, (struct gr_event){.type = GR_EVENT_CACHE, .number = SMALL_CACHE_BYTES});
+    trio_check(gr_node_stats(trio_node(A)).cache_bytes <= SMALL_CACHE_BYTES, "the cache shrinks");
+    trio_expect(A, "STRLEN k0", "1000");
+    trio_event(A, (struct gr_event){.type = GR_EVENT_CACHE, .number = 1 << 20});
+    write_keys();
+    trio_check(gr_node_stats(trio_node(A)).cache_bytes > SMALL_CACHE_BYTES, "it grows again");
+}
+
 int main(void)
 {
     static const struct trio_story stories[] = {
@@ -105,6 +118,7 @@ int main(void)
         {"absent keys cost no memory and no read", absent_keys, 2, {0}},
         {"evicted keys are read from the store", evicted_keys, 1, {GR_CANARY_EVICTED_ABSENT}},
         {"removed keys leave no holes", removed_keys, 2, {GR_CANARY_CACHE_HOLES}},
+        {"the host changes the limit", shrinks, 2, {0}},
     };
     return trio_tell(stories, GR_COUNT(stories));
 }

@@ -100,6 +100,18 @@ static void test_huge_pages_end_at_the_limit(void **state)
     assert_int_equal(prctl(PR_GET_THP_DISABLE, 0, 0, 0, 0), 1);
 }
 
+static void test_cache_gives_way(void **state)
+{
+    (void)state;
+    const uint64_t mib = 1 << 20, cache = 1024 * mib, limit = 1800 * mib;
+    assert_int_equal(gr_machine_withhold(0, cache, limit, limit), 0);
+    assert_int_equal(gr_machine_withhold(0, cache, limit + 10 * mib, limit), 5 * mib);
+    assert_int_equal(gr_machine_withhold(mib, cache, 2 * limit, limit), 33 * mib);
+    assert_int_equal(gr_machine_withhold(250 * mib, cache, 2 * limit, limit), cache / 4);
+    assert_int_equal(gr_machine_withhold(50 * mib, cache, limit - 160 * mib, limit), 40 * mib);
+    assert_int_equal(gr_machine_withhold(mib, cache, 0, limit), 0);
+}
+
 static int drop(const char *path, const struct stat *status, int type, struct FTW *at)
 {
     (void)status;
@@ -114,7 +126,7 @@ int main(void)
         return 1;
     const struct CMUnitTest tests[] = {cmocka_unit_test(test_least_limit_counts),
         cmocka_unit_test(test_cpu_quotas), cmocka_unit_test(test_memtables),
-        cmocka_unit_test(test_huge_pages_end_at_the_limit)};
+        cmocka_unit_test(test_huge_pages_end_at_the_limit), cmocka_unit_test(test_cache_gives_way)};
     int failed = cmocka_run_group_tests(tests, NULL, NULL);
     return nftw(root, drop, 8, FTW_DEPTH | FTW_PHYS) != 0 || failed != 0;
 }

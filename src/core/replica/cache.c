@@ -298,6 +298,12 @@ static void make_room(struct gr_node *node)
     }
 }
 
+void gr_cache_resize(struct gr_node *node, size_t bytes_max)
+{
+    node->config.cache_bytes_max = bytes_max;
+    make_room(node);
+}
+
 void gr_cache_remember(
     struct gr_node *node, const struct gr_key *key, const struct gr_record *stored)
 {

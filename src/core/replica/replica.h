@@ -120,6 +120,8 @@ void gr_cache_remember(
 void gr_cache_forget(struct gr_node *node, const struct gr_key *key);
 // Notes that a scrub has found the key in the store (cache-3).
 void gr_cache_note(struct gr_node *node, const struct gr_key *key);
+// Changes the limit of the cache, and evicts what no longer fits.
+void gr_cache_resize(struct gr_node *node, size_t bytes_max);
 // Empties the cache, because the store may not contain what was last written.
 void gr_cache_clear(struct gr_node *node);
 

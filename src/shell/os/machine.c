@@ -179,3 +179,18 @@ uint64_t gr_machine_written_bytes(void)
     struct rusage usage;
     return getrusage(RUSAGE_SELF, &usage) == 0 ? (uint64_t)usage.ru_oublock * BLOCK_BYTES : 0;
 }
+
+__attribute__((weak)) void gr_machine_return_freed(void)
+{
+}
+
+// One step is small, because the eviction blocks the event loop.
+uint64_t gr_machine_withhold(
+    uint64_t withheld, uint64_t cache_bytes, uint64_t resident, uint64_t limit)
+{
+    enum { STEP_BYTES_MAX = 32 << 20, SHARE_MAX = 4, RELEASE_SHARE = 16 };
+    if (resident > limit)
+        return GR_MIN(withheld + GR_MIN((resident - limit) / 2, (uint64_t)STEP_BYTES_MAX),
+            cache_bytes / SHARE_MAX);
+    return withheld - GR_MIN(withheld, (limit - resident) / RELEASE_SHARE);
+}
