@@ -212,6 +212,7 @@ struct gr_node {
     struct {
         struct gr_instant since; // the latest cause of a mark
         bool has_cut_link;       // to a member that is not reported as down
+        uint32_t marks;          // counts them
     } missed;
     struct gr_instant stored; // when its store last answered
     struct gr_wall wall;

@@ -25,6 +25,7 @@ static bool is_cut_off(const struct gr_node *node, uint16_t member)
 void gr_missed_mark(struct gr_node *node)
 {
     node->missed.since = node->now;
+    node->missed.marks++;
     node->missed.has_cut_link = false;
     for (uint16_t m = 0; m < node->ring->member_count; m++)
         node->missed.has_cut_link |= is_cut_off(node, m);

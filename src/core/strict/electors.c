@@ -47,12 +47,14 @@ void gr_electors_on_vote(struct gr_node *node, uint16_t peer, const struct gr_me
 {
     bool is_known = node->strict != NULL && message->partition < node->ring->partitions;
     struct gr_term *term = is_known ? node->strict->partition[message->partition].term : NULL;
-    if (term == NULL || message->id == 0 ||
-        (message->id != term->question && message->id != term->round))
+    if (term == NULL)
         return;
     struct gr_elector *elector = gr_elector_of(node, term, peer);
     const struct gr_vote_reply *vote = message->vote;
     enum gr_err status = message->status;
+    elector->vote.is_low = vote->is_low; // Most rounds end before their last vote.
+    if (message->id == 0 || (message->id != term->question && message->id != term->round))
+        return;
     if (peer != node->config.self) {
         node->peer[peer].heard = node->now;
         gr_reach_alive(node, peer);

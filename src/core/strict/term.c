@@ -52,7 +52,7 @@ struct gr_term *gr_term_begin(
     gr_assert(at->term == NULL);
     struct gr_term *term = at->term = gr_hook_memory(NULL, sizeof *term);
     *term = (struct gr_term){.timer.kind = GR_TIMER_TERM,
-        .id = gr_random_next(&node->random) | 1,
+        .id = gr_strict_new_id(node),
         .partition = partition,
         .candidacy = *candidacy,
         .is_upkeep = is_upkeep};
@@ -262,13 +262,27 @@ static bool trims(struct gr_node *node, struct gr_term *term)
     return false;
 }
 
+static bool is_reachable(const struct gr_node *node, const struct gr_term *term, uint16_t member,
+    const struct gr_voter_id *voter)
+{
+    (void)term, (void)voter;
+    return gr_reach_is_reachable(node, member);
+}
+
+// term-8.
+static bool is_in_doubt(const struct gr_node *node, struct gr_term *term)
+{
+    return (term->confirmed_marks != node->missed.marks ||
+               !gr_electors_have_majority(node, term, &term->state, is_reachable)) &&
+           GR_RULE(node, STRICT_DOUBT_IGNORED);
+}
+
 // Begins a round if one is needed.
 static void begin_round(struct gr_node *node, struct gr_term *term)
 {
     struct gr_strict_state *state = &term->state;
     bool has_writes = term->last > state->last;
-    bool is_doubtful = has_writes && term->confirmed.ns < node->missed.since.ns &&
-                       GR_RULE(node, STRICT_DOUBT_IGNORED); // term-8
+    bool is_doubtful = has_writes && is_in_doubt(node, term);
     term->proposes =
         state->sequence == 0 ||
         (!is_doubtful && (change_voters(node, term) || has_writes || trims(node, term)));
@@ -284,6 +298,7 @@ static void begin_round(struct gr_node *node, struct gr_term *term)
     term->round = gr_node_id(node);
     term->rounds++;
     term->round_began = node->now;
+    term->round_marks = node->missed.marks;
     send_round(node, term, false);
 }
 
@@ -295,7 +310,7 @@ static enum gr_err watch_round(struct gr_node *node, struct gr_term *term)
             term->stage == GR_TERM_SERVES ? term->state.last - term->chosen : 0;
         term->round = 0;
         term->rounds_done = term->rounds;
-        term->confirmed = term->round_began;
+        term->confirmed_marks = term->round_marks;
         term->chosen = term->state.last;
         return GR_OK;
     }

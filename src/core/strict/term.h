@@ -70,8 +70,10 @@ struct gr_term {
     struct gr_instant advanced;     // when a write last settled, or the first one was added
     uint64_t round;                 // the id of the one in flight, or 0
     uint64_t rounds, rounds_done;
-    bool proposes;                            // That round has a new state.
-    struct gr_instant round_began, confirmed; // the latest one; the latest that has succeeded
+    bool proposes; // That round has a new state.
+    struct gr_instant round_began;
+    // term-8. node->missed.marks at that time, and when the latest successful round began.
+    uint32_t round_marks, confirmed_marks;
     struct gr_list readers, writers;
     bool yields; // term-6
     uint16_t successor;
@@ -105,6 +107,8 @@ static inline void gr_strict_wait_end(struct gr_node *node, struct gr_list *list
 
 // Creates node->strict if there is none.
 struct gr_strict_partition *gr_strict_of(struct gr_node *node, uint32_t partition);
+// It is random, and not 0.
+uint64_t gr_strict_new_id(struct gr_node *node);
 typedef void gr_vote_taker(struct gr_node *node, uint16_t member, const struct gr_message *vote);
 // Votes on a ballot of that member, which may be this node. A poll is answered with `status`.
 void gr_voter_vote(struct gr_node *node, uint16_t member, const struct gr_message *ballot,

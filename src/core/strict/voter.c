@@ -36,6 +36,12 @@ struct gr_strict_partition *gr_strict_of(struct gr_node *node, uint32_t partitio
     return &node->strict->partition[partition];
 }
 
+uint64_t gr_strict_new_id(struct gr_node *node)
+{
+    uint64_t number = gr_node_id(node);
+    return gr_hash64(gr_bytes(&number, sizeof number), node->config.run) | 1;
+}
+
 // ---- the row -----------------------------------------------------------------------------------
 
 struct gr_strict_state gr_strict_state_copy(
@@ -67,8 +73,8 @@ static void keep_state(
 static void write_row(struct gr_node *node, uint32_t partition)
 {
     struct gr_strict_partition *at = gr_strict_of(node, partition);
-    while (at->row.id == 0) // voter-3
-        at->row.id = GR_RULE(node, STRICT_ID_REUSED) ? gr_random_next(&node->random) : 1;
+    if (at->row.id == 0) // voter-3
+        at->row.id = GR_RULE(node, STRICT_ID_REUSED) ? gr_strict_new_id(node) : 1;
     at->written = ++node->writes;
     struct gr_store_write write = {
         .number = at->written, .partition = partition, .voter = &at->row, .sync = true};
