@@ -106,6 +106,21 @@ static void read_hint(struct gr_arena *arena, struct gr_bytes key, struct gr_byt
     gr_assert(gr_record_value_bytes(&hint.record) == gr_record_value_bytes(&again.record));
 }
 
+static void read_voter(struct gr_arena *arena, struct gr_bytes key, struct gr_bytes value)
+{
+    struct gr_voter_row row, again;
+    uint32_t partition;
+    if (gr_disk_read_voter(key, value, arena, &partition, &row) != GR_OK)
+        return;
+    struct written written = {.want_key = key, .arena = arena};
+    struct gr_disk_sink sink = {.put = take_put, .remove = take_remove, .host = &written};
+    struct gr_store_write w = {.partition = partition, .voter = &row};
+    gr_disk_write(&w, (struct gr_actor){1, 1}, &sink);
+    gr_assert(gr_disk_read_voter(key, written.value, arena, &partition, &again) == GR_OK);
+    gr_assert(row.id == again.id && row.state.last == again.state.last &&
+              row.state.pending_count == again.state.pending_count);
+}
+
 // The key of the row of a hint, for content that may be one's.
 static struct gr_bytes hint_key(struct gr_arena *arena)
 {
@@ -222,6 +237,9 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
         struct gr_floor floor;
         if (gr_disk_read_floor(row, sealed(&arena, row, rest, left), &arena, &floor) == GR_OK)
             gr_assert(floor.partition == 5 && floor.below.count > 0);
+        salvage_and_verify(&arena, row, sealed(&arena, row, rest, left));
+        row = gr_bytes("v\0\5", 3);
+        read_voter(&arena, row, sealed(&arena, row, rest, left));
         salvage_and_verify(&arena, row, sealed(&arena, row, rest, left));
         row = gr_disk_partition_key(&arena, 5);
         read_all(&arena, row, sealed(&arena, row, rest, left));

@@ -7,6 +7,7 @@
 #include <cmocka.h>
 
 #include "test/hooks.h"
+#include "test/unit/ballot_parts.h"
 #include "test/unit/disk_rows.h"
 
 // ---- random changes --------------------------------------------------------------------------
@@ -184,6 +185,35 @@ static void test_holds(void **state)
         for (uint32_t i = 0; i < words; i++)
             assert_true(back.held[i] == held[i] && back.dropping[i] == dropping[i] &&
                         back.parting[i] == parting[i]);
+        gr_arena_clear(&rows.arena);
+    }
+    gr_arena_deinit(&rows.arena);
+}
+
+static void test_voter_rows(void **state)
+{
+    (void)state;
+    struct gr_random random;
+    struct rows rows = {0};
+    gr_random_init(&random, 12);
+    for (uint32_t round = 0; round < 200; round++) {
+        struct gr_voter_row voter = {.id = gr_random_next(&random) | 1}, back;
+        voter.promised = some_epoch(&random);
+        if (round % 4 > 0)
+            voter.state = *some_strict_state(&random, &rows.arena);
+        write_rows(&rows, &(struct gr_store_write){.partition = round, .voter = &voter},
+            (struct gr_actor){1, 1});
+        const struct row *row = find(&rows, GR_DISK_VOTER, 0);
+        assert_non_null(row);
+        uint32_t partition;
+        assert_int_equal(
+            gr_disk_read_voter(row->key, row->value, &rows.arena, &partition, &back), GR_OK);
+        assert_true(partition == round && back.id == voter.id);
+        assert_int_equal(gr_epoch_compare(back.promised, voter.promised), 0);
+        assert_true(same_strict_state(&back.state, &voter.state));
+        struct gr_bytes cut = gr_bytes(row->value.data, row->value.size - 1);
+        assert_int_equal(
+            gr_disk_read_voter(row->key, cut, &rows.arena, &partition, &back), GR_ERR_CORRUPT);
         gr_arena_clear(&rows.arena);
     }
     gr_arena_deinit(&rows.arena);
@@ -607,6 +637,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_round_trip),
         cmocka_unit_test(test_holds),
+        cmocka_unit_test(test_voter_rows),
         cmocka_unit_test(test_removals),
         cmocka_unit_test(test_damage),
         cmocka_unit_test(test_wrong_key),

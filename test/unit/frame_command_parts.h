@@ -128,6 +128,13 @@ static inline const struct gr_command *some_command(
     command->accepts_full = some_flag(random);
     command->fails_over = some_flag(random);
     command->insists = some_flag(random);
+    command->linearizable = some_flag(random);
+    if (command->linearizable) {
+        command->bid = (enum gr_bid)gr_random_below(random, GR_BID_NEEDED + 1);
+        command->is_urgent = some_flag(random);
+        command->peeks = command->kind == GR_COMMAND_LOCK && some_flag(random);
+        command->parts = (uint32_t)some_u64(random);
+    }
     if (command->kind == GR_COMMAND_LOCK) {
         command->age = gr_random_next(random);
         command->has_lock = some_flag(random);
@@ -160,6 +167,11 @@ static inline const struct gr_result *some_result(struct gr_random *random, stru
     if (gr_random_chance(random, 300)) {
         struct gr_lock_grant *grant = gr_arena_new(arena, struct gr_lock_grant);
         grant->pen.actor = some_actor(random);
+        if (some_flag(random)) {
+            grant->pen.actor = GR_STRICT_ACTOR;
+            grant->term = gr_random_next(random) | 1;
+            grant->now.ms = (int64_t)(some_u64(random) >> 1);
+        }
         grant->pen.member = gr_random_below(random, GR_MEMBER_ID_MAX + 1);
         grant->pen.over = (uint32_t)some_u64(random);
         grant->state = some_record(random, arena, SOME_ALL);
@@ -282,7 +294,9 @@ static inline bool same_command(const struct gr_command *a, const struct gr_comm
            a->degraded == b->degraded && a->accepts_full == b->accepts_full &&
            a->fails_over == b->fails_over && a->insists == b->insists && a->time_us == b->time_us &&
            a->request.sent == b->request.sent && same_record(&a->draft, &b->draft) &&
-           a->local == b->local && a->counts == b->counts && a->refusal == b->refusal;
+           a->local == b->local && a->counts == b->counts && a->refusal == b->refusal &&
+           a->linearizable == b->linearizable && a->bid == b->bid && a->is_urgent == b->is_urgent &&
+           a->peeks == b->peeks && a->parts == b->parts;
 }
 
 static inline bool same_grant(const struct gr_lock_grant *a, const struct gr_lock_grant *b)
@@ -290,7 +304,8 @@ static inline bool same_grant(const struct gr_lock_grant *a, const struct gr_loc
     if (a == NULL || b == NULL)
         return a == b;
     return gr_actor_compare(a->pen.actor, b->pen.actor) == 0 && a->pen.member == b->pen.member &&
-           a->pen.over == b->pen.over && same_record(&a->state, &b->state);
+           a->pen.over == b->pen.over && a->term == b->term && a->now.ms == b->now.ms &&
+           same_record(&a->state, &b->state);
 }
 
 static inline bool same_result(const struct gr_result *a, const struct gr_result *b)

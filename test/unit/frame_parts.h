@@ -4,6 +4,7 @@
 
 #include "core/data/paged/pages.h"
 #include "core/message.h"
+#include "test/unit/ballot_parts.h"
 #include "test/unit/frame_command_parts.h"
 
 static inline void add_entries(
@@ -318,6 +319,7 @@ static inline struct gr_message some_message(
     add_entropy(random, arena, &m);
     add_lag(random, arena, &m);
     add_part(random, arena, &m);
+    add_ballot(random, arena, &m);
     return m;
 }
 
@@ -361,6 +363,10 @@ static inline bool same_union(const struct gr_message *a, const struct gr_messag
         return same_command(a->command, b->command);
     case GR_MSG_RESULT:
         return same_result(a->result, b->result);
+    case GR_MSG_BALLOT:
+        return same_ballot(a->ballot, b->ballot);
+    case GR_MSG_VOTE:
+        return same_vote(a->vote, b->vote);
     case GR_MSG_ACKED:
     case GR_MSG_CLAIM:
     case GR_MSG_BID:
