@@ -103,6 +103,16 @@ static bool load_garbage(void *host, struct gr_bytes key, struct gr_bytes value)
     return false;
 }
 
+static bool load_voter(void *host, struct gr_bytes key, struct gr_bytes value)
+{
+    struct load *load = host;
+    uint32_t partition;
+    struct gr_voter_row row;
+    if (gr_disk_read_voter(key, value, load->arena, &partition, &row) == GR_OK)
+        gr_node_load_voter(load->node, partition, &row);
+    return true;
+}
+
 void sim_disk_load(struct sim_disk *disk, struct gr_node *node)
 {
     struct gr_arena arena = {0};
@@ -118,6 +128,7 @@ void sim_disk_load(struct sim_disk *disk, struct gr_node *node)
     sim_disk_walk(disk, gr_disk_range_kind(&arena, GR_DISK_HINT), &arena, load_hint, &load);
     sim_disk_walk(disk, gr_disk_range_kind(&arena, GR_DISK_PENDING), &arena, load_pending, &load);
     sim_disk_walk(disk, gr_disk_range_kind(&arena, GR_DISK_GARBAGE), &arena, load_garbage, &load);
+    sim_disk_walk(disk, gr_disk_range_kind(&arena, GR_DISK_VOTER), &arena, load_voter, &load);
     gr_arena_deinit(&arena);
 }
 

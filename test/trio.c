@@ -29,6 +29,9 @@ struct host {
     bool delays;                  // so are messages to it
     bool uninformed;              // reports of holders do not reach it
     bool up[GR_MEMBERS_MAX];      // its links
+    bool mutes[GR_MEMBERS_MAX];   // what it sends there is lost
+    int64_t skew_ms;
+    const struct gr_patterns *patterns; // or NULL
 };
 
 // An event that waits for its step.
@@ -58,8 +61,7 @@ static struct {
 
 static struct gr_wall wall(void *host)
 {
-    (void)host;
-    return (struct gr_wall){1700000000000 + trio.now.ns / 1000000};
+    return (struct gr_wall){1700000000000 + trio.now.ns / 1000000 + ((struct host *)host)->skew_ms};
 }
 
 // ---- events and effects ------------------------------------------------------------------------
@@ -152,7 +154,7 @@ static void emit(void *arg, const struct gr_effect *effect)
     int n = (int)(host - trio.host);
     struct waiting *next;
     if (effect->type == GR_EFFECT_SEND) {
-        if (!trio.drops[effect->message->type])
+        if (!trio.drops[effect->message->type] && !host->mutes[effect->peer])
             carry(n, effect->peer, effect->message);
     } else if (effect->type == GR_EFFECT_WRITE) {
         sim_disk_write(&host->disk, effect->write, host->config.actor);
@@ -200,7 +202,7 @@ static void settle(void)
         gr_list_remove(&trio.queue, &next->link);
         struct gr_sink sink = {emit, &trio.host[next->node]};
         next->event.now = trio.now;
-        next->event.wall = wall(NULL);
+        next->event.wall = wall(&trio.host[next->node]);
         if (next->event.type != GR_EVENT_MESSAGE || trio.host[next->node].up[next->event.peer])
             gr_node_step(trio.host[next->node].node, &next->event, &sink);
         gr_arena_deinit(&next->arena);
@@ -278,6 +280,8 @@ static void start(struct host *host)
     host->config.actor.run = trio.number << 32;
     host->node = gr_node_new(&host->config);
     sim_disk_load(&host->disk, host->node);
+    if (host->patterns != NULL)
+        gr_node_load_patterns(host->node, host->patterns);
     host->config.blank = false;
 }
 
@@ -320,6 +324,58 @@ static void make_old(int node, const char *name)
 void trio_restart_with_old_key(int node, const char *key)
 {
     restart(node, make_old, key);
+}
+
+static void replace_disk(int node, const char *key)
+{
+    (void)key;
+    struct host *host = &trio.host[node];
+    sim_disk_deinit(&host->disk);
+    sim_disk_init(&host->disk);
+    host->config.newcomer = host->config.blank = true;
+    host->config.actor.store += trio.nodes;
+}
+
+void trio_replace_disk(int node)
+{
+    restart(node, replace_disk, "");
+    for (int n = 0; n < trio.nodes; n++) { // The new store learns what the others hold.
+        uint64_t held[GR_HOLDS_WORDS_MAX] = {0};
+        for (uint32_t p = 0; p < trio.ring.partitions; p++)
+            held[p / 64] |= (uint64_t)gr_node_held(trio_node(n), p) << p % 64;
+        report(n, &(struct gr_holds){.ring = gr_node_ring_digest(trio_node(n)),
+                      .words = (trio.ring.partitions + 63) / 64,
+                      .held = held});
+    }
+    settle();
+}
+
+void trio_mute(int node, bool mutes)
+{
+    for (int n = 0; n < trio.nodes; n++)
+        trio.host[n].mutes[node] = trio.host[node].mutes[n] = mutes;
+}
+
+void trio_skew(int node, int64_t ms)
+{
+    trio.host[node].skew_ms = ms;
+}
+
+void trio_watch(trio_watcher *watcher)
+{
+    trio.watcher = watcher;
+}
+
+void trio_pattern(const char *glob, uint64_t version, uint64_t horizon, const char *known_to)
+{
+    struct gr_pattern entry = {gr_bytes_text("default"), gr_bytes_text(glob), version, horizon};
+    struct gr_patterns *all = gr_arena_new(&trio.arena, struct gr_patterns);
+    *all = gr_patterns_copy(&trio.arena, &(struct gr_patterns){&entry, 1});
+    for (; *known_to != 0; known_to++) {
+        trio.host[*known_to - 'A'].patterns = all;
+        push(*known_to - 'A', (struct gr_event){.type = GR_EVENT_PATTERNS, .patterns = all});
+    }
+    settle();
 }
 
 void trio_delay(int node, bool delays)

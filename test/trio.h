@@ -34,6 +34,9 @@ void trio_jump(int64_t ms);      // in one step: all timers that expire meanwhil
 void trio_deliver_delayed(void); // without advancing the time
 void trio_mend(void);            // heals, and lets time pass until all have compared
 void trio_restart(int node);
+void trio_replace_disk(int node);     // it restarts with an empty one
+void trio_mute(int node, bool mutes); // its links stay up, and lose all messages
+void trio_skew(int node, int64_t ms); // its clock is so far ahead
 void trio_skip_claims(int node);    // it restarts, and its commands do not wait for delayed rivals
 void trio_share_host(int a, int b); // those nodes get the same host label
 void trio_lose(int node, const char *key); // its disk loses that record silently
@@ -72,6 +75,9 @@ void trio_set(enum gr_agreed_key key, uint32_t value);
 void trio_ring(const char *owners, const char *known_to);
 void trio_withhold_reports(int node); // it does not learn any more what the others hold
 void trio_horizon(void);              // it comes to stand for all actors so far
+// Those nodes, such as "BC", save this as their only pattern of strict keys.
+void trio_pattern(const char *glob, uint64_t version, uint64_t horizon, const char *known_to);
+void trio_strict(const char *glob); // closes the pattern, and makes it strict
 
 const struct gr_node *trio_node(int node);
 struct gr_node_config *trio_config(int node); // for its next restart
@@ -101,6 +107,7 @@ int trio_tell(const struct trio_story *story, size_t count);
 
 // Sees each message that is sent, with the size of its frame. True delays it by TRIO_DELAY_MS.
 typedef bool trio_watcher(int from, int to, const struct gr_message *message, size_t frame_bytes);
+void trio_watch(trio_watcher *watcher);
 // Instead of trio_tell: starts and links one node for each member of the ring. Only the first three
 // have clients. `watcher` can be NULL. trio_close frees the ring.
 void trio_open(struct gr_ring first_ring, struct gr_node_config config, trio_watcher *watcher);

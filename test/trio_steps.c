@@ -68,6 +68,20 @@ void trio_low_space(int node, bool low)
         node, (struct gr_event){.type = GR_EVENT_SPACE, .status = low ? GR_ERR_NO_SPACE : GR_OK});
 }
 
+void trio_strict(const char *glob)
+{
+    const struct gr_patterns *known = gr_node_patterns(trio_node(A));
+    uint64_t version = known->count > 0 ? known->entry->version : 0;
+    trio_pattern(glob, version + GR_PATTERN_CLOSED, gr_patterns_horizon(known), "ABC");
+    trio_pass(1000);
+    trio_check(gr_node_closing(trio_node(A)).cutoff > 0, "all nodes have closed the pattern");
+    trio_horizon();
+    struct gr_closing_view closing = gr_node_closing(trio_node(A));
+    trio_check(closing.is_ready, "the pattern may become strict");
+    trio_pattern(glob, version + GR_PATTERN_STRICT, closing.cutoff, "ABC");
+    trio_check(gr_node_closing(trio_node(B)).is_known, "all nodes know that it is strict");
+}
+
 void trio_everywhere(const char *command, const char *reply)
 {
     for (int n = A; n < TRIO; n++)

@@ -122,6 +122,8 @@ unit_tests = [
     ['marks', trio_dep],
     ['order', trio_dep],
     ['recount', trio_dep],
+    ['strict', trio_dep],
+    ['strict_faults', trio_dep],
     ['known', sim_plan_dep],
     ['scan', gr_shell_dep],
     ['storage_damage', gr_shell_dep],

@@ -1,0 +1,385 @@
+// Tests the agreement on strict writes through faults. Node A coordinates at first.
+#include "test/trio.h"
+
+enum { HALF_DELAY_MS = TRIO_DELAY_MS / 2, PREFERRED_MS = 11000, ROUNDS = 50, PAUSE_MS = 100 };
+
+static void begin(void)
+{
+    trio_strict("*");
+    trio_expect(A, "SET k 1", "OK");
+    trio_pass(PREFERRED_MS);
+}
+
+static uint64_t epochs(int node)
+{
+    return gr_node_stats(trio_node(node)).strict_epochs;
+}
+
+static uint32_t partition_of(const char *key)
+{
+    return gr_ring_partition(gr_node_config(trio_node(A))->ring, gr_key_slot(gr_bytes_text(key)));
+}
+
+// term-3, electors-1.
+static void refuses_in_a_minority(void)
+{
+    begin();
+    trio_mute(A, true);
+    trio_expect(B, "GET k", "1");
+    trio_expect(B, "SET k 2", "OK");
+    trio_expect(A, "GET k", "-TRYAGAIN");
+    trio_mute(A, false);
+}
+
+// voter-1.
+static void refuses_an_old_epoch(void)
+{
+    begin();
+    trio_mute(A, true);
+    trio_expect(B, "GET k", "1");
+    trio_expect(B, "SET k 2", "OK");
+    trio_drop(GR_MSG_BEGIN, true);
+    trio_mute(A, false);
+    trio_expect(A, "GET k", "2");
+}
+
+// election-1, term-1, delivery-2. Only A and C have accepted the write, and only A has applied it.
+static void completes_a_chosen_write(void)
+{
+    begin();
+    trio_cut(B);
+    trio_drop(GR_MSG_DELTA, true);
+    trio_drop(GR_MSG_BEGIN, true);
+    trio_expect(A, "SET k 2", "-INCOMPLETE");
+    trio_cut(A);
+    trio_drop(GR_MSG_DELTA, false);
+    trio_link(B, C, true);
+    trio_expect(B, "GET k", "2");
+}
+
+// voter-2, delivery-1.
+static void waits_for_the_disks(void)
+{
+    begin();
+    uint64_t writes = trio_sent(GR_MSG_DELTA);
+    trio_hold_syncs(true);
+    trio_begin(A, "SET k 2");
+    trio_pass(HALF_DELAY_MS);
+    trio_check(trio_sent(GR_MSG_DELTA) == writes, "no replica has the write yet");
+    trio_expect(A, "", "OK");
+    trio_hold_syncs(false);
+}
+
+static bool delay_proposals(int from, int to, const struct gr_message *message, size_t bytes)
+{
+    (void)from, (void)to, (void)bytes;
+    return message->type == GR_MSG_BALLOT && message->ballot->kind == GR_BALLOT_PROPOSE;
+}
+
+// term-1, term-2. Only A has accepted the increment.
+static void chooses_again_what_it_adopts(void)
+{
+    begin();
+    trio_drop(GR_MSG_BALLOT, true);
+    trio_expect(A, "INCR k", "-INCOMPLETE");
+    trio_drop(GR_MSG_BALLOT, false);
+    uint64_t writes = trio_sent(GR_MSG_DELTA);
+    trio_watch(delay_proposals);
+    trio_begin(A, "GET k");
+    trio_pass(HALF_DELAY_MS);
+    trio_check(trio_sent(GR_MSG_DELTA) == writes, "no replica has the write yet");
+    trio_expect(A, "", "2");
+}
+
+// term-2. The votes for the increment are lost, and B takes over.
+static void never_repeats_a_proposal(void)
+{
+    begin();
+    trio_drop(GR_MSG_VOTE, true);
+    trio_begin(A, "INCR k");
+    trio_pass(1);
+    trio_cut(A);
+    trio_drop(GR_MSG_VOTE, false);
+    trio_expect(B, "GET k", "2");
+    trio_expect(A, "", "-INCOMPLETE");
+    trio_heal();
+    trio_everywhere("GET k", "2");
+}
+
+static int delayed_proposals;
+
+static bool delay_first_proposal(int from, int to, const struct gr_message *message, size_t bytes)
+{
+    return to == B && delay_proposals(from, to, message, bytes) && delayed_proposals++ == 0;
+}
+
+// voter-1. B receives two proposals in the wrong order, and is then the only voter that knows the second.
+static void keeps_the_highest_state(void)
+{
+    begin();
+    delayed_proposals = 0;
+    trio_watch(delay_first_proposal);
+    trio_expect(A, "SET k 2", "OK");
+    trio_cut(C);
+    trio_expect(A, "SET k 3", "OK");
+    trio_pass(TRIO_DELAY_MS);
+    trio_cut(A);
+    trio_link(B, C, true);
+    trio_expect(C, "GET k", "3");
+}
+
+// election-4.
+static void skips_a_replica_that_is_behind(void)
+{
+    begin();
+    trio_restart(A);
+    trio_mend();
+    trio_cut(A);
+    trio_expect(B, "SET k 2", "OK");
+    trio_pass(PREFERRED_MS);
+    trio_cut(B);
+    trio_drop(GR_MSG_BEGIN, true);
+    trio_link(A, C, true);
+    trio_expect(A, "GET k", "2");
+}
+
+// election-5. Each survivor lacks another write.
+static void exchanges_when_all_are_behind(void)
+{
+    begin();
+    trio_drop(GR_MSG_BEGIN, true);
+    for (int node = B; node <= C; node++) {
+        trio_cut(node);
+        trio_expect(A, "APPEND k x", node == B ? "2" : "3");
+        trio_heal();
+    }
+    trio_cut(A);
+    trio_drop(GR_MSG_BEGIN, false);
+    trio_expect(C, "GET k", "1xx");
+}
+
+// voter-3. Only A and B had the second write.
+static void gives_a_new_disk_no_vote(void)
+{
+    begin();
+    trio_cut(C);
+    trio_expect(A, "SET k 2", "OK");
+    trio_mute(A, true);
+    trio_replace_disk(B);
+    trio_cut(A);
+    trio_expect(C, "GET k", "-TRYAGAIN");
+    trio_mute(A, false);
+    trio_mend();
+    trio_check(gr_node_transfers(trio_node(B)).voting == 0, "the new disk has become a voter");
+    trio_cut(A);
+    trio_expect(C, "GET k", "2");
+}
+
+static void gives_an_old_copy_no_vote(void)
+{
+    begin();
+    trio_cut(A);
+    trio_event(B, (struct gr_event){.type = GR_EVENT_OLD_COPY});
+    trio_expect(C, "GET k", "-TRYAGAIN");
+    trio_heal();
+    trio_everywhere("GET k", "1");
+}
+
+// strict_task-3. A transaction of C commits after two changes of the coordinator.
+static void ends_a_lock_with_its_term(void)
+{
+    begin();
+    struct gr_request request = {.op = GR_OP_UPDATE,
+        .verb = GR_VERB_APPEND,
+        .key = gr_key_make(gr_bytes_text("default"), gr_bytes_text("k")),
+        .value = gr_bytes_text("x"),
+        .transaction = {.number = UINT32_MAX, .time = {1}}};
+    trio_event(C, (struct gr_event){.type = GR_EVENT_REQUEST, .request = &request});
+    trio_link(A, B, false);
+    trio_expect(B, "SET k 2", "OK");
+    trio_mend();
+    uint64_t before = epochs(A);
+    trio_expect(A, "GET k", "2");
+    trio_check(epochs(A) > before, "A coordinates again");
+    request.op = GR_OP_COMMIT;
+    trio_event(C, (struct gr_event){.type = GR_EVENT_REQUEST, .request = &request});
+    trio_pass(PAUSE_MS);
+    trio_check(trio_stored(A, "k").count == 1, "the commit has written nothing");
+}
+
+// election-3, term-6.
+static void survives_a_cut_link(void)
+{
+    begin();
+    trio_link(A, B, false);
+    uint64_t before = epochs(A) + epochs(B);
+    for (int i = 0; i < ROUNDS; i++) {
+        trio_check(trio_ask(i % TRIO, "INCR k")[0] != '-', "every increment succeeds");
+        trio_pass(PAUSE_MS);
+    }
+    trio_check(epochs(A) + epochs(B) == before, "only the node that reaches both takes over");
+}
+
+// election-2. A hears C first, and must still wait for the answer of the coordinator B.
+static void asks_the_coordinator(void)
+{
+    begin();
+    trio_cut(A);
+    trio_expect(B, "GET k", "1");
+    trio_heal();
+    trio_pass(PREFERRED_MS);
+    trio_restart(A);
+    trio_pass(PAUSE_MS);
+    trio_delay(B, true);
+    trio_expect(A, "GET k", "1");
+    trio_check(epochs(A) == 1, "the first owner has taken over");
+}
+
+// term-8.
+static void confirms_after_an_absence(void)
+{
+    begin();
+    trio_cut(A);
+    trio_expect(B, "INCR k", "2");
+    trio_heal();
+    trio_expect(A, "INCR k", "3");
+}
+
+static void restarts_without_an_error(void)
+{
+    begin();
+    for (int i = 0; i < ROUNDS; i++) {
+        int node = i % TRIO, client = (i + 1) % TRIO;
+        trio_event(
+            node, (struct gr_event){.type = GR_EVENT_SERVICE, .service = GR_SERVICE_DRAINING});
+        trio_check(trio_ask(client, "INCR k")[0] != '-', "it works while a node drains");
+        trio_cut(node);
+        trio_check(trio_ask(client, "INCR k")[0] != '-', "it works while that node is down");
+        trio_restart(node);
+        trio_check(trio_ask(node, "INCR k")[0] != '-', "it works at the restarted node");
+    }
+    trio_everywhere("GET k", "151");
+}
+
+static bool was_joint;
+
+static bool note_joint(int from, int to, const struct gr_message *message, size_t bytes)
+{
+    was_joint |=
+        delay_proposals(from, to, message, bytes) && message->ballot->state->next.count > 0;
+    return false;
+}
+
+// term-7, upkeep-3.
+static void follows_the_ring(void)
+{
+    trio_anew_with(1);
+    begin();
+    was_joint = false;
+    trio_watch(note_joint);
+    trio_drop(GR_MSG_BALLOT, true);
+    trio_ring("B", "ABC");
+    trio_mend();
+    trio_check(gr_node_has(trio_node(A), partition_of("k")), "a voter keeps its replica");
+    trio_drop(GR_MSG_BALLOT, false);
+    trio_mend();
+    trio_check(was_joint, "the old and the new voters decide together");
+    for (int node = A; node < TRIO; node++)
+        trio_check(gr_node_transfers(trio_node(node)).voting == 0, "the voters are the owners");
+    trio_check(!gr_node_has(trio_node(A), partition_of("k")), "a former voter drops its replica");
+    trio_cut(A);
+    trio_expect(C, "INCR k", "2");
+}
+
+// restart-2.
+static void founds_with_all_members(void)
+{
+    trio_anew_with(2);
+    trio_cut(C);
+    trio_pattern("*", GR_PATTERN_CLOSED, 0, "AB");
+    trio_pass(PREFERRED_MS);
+    trio_check(gr_node_transfers(trio_node(A)).voting > 0, "no partition has a state");
+    trio_mend();
+    trio_check(gr_node_transfers(trio_node(A)).voting == 0, "all partitions have one");
+}
+
+static void lose_two_disks(void)
+{
+    begin();
+    trio_drop(GR_MSG_BALLOT, true);
+    trio_replace_disk(A);
+    trio_replace_disk(B);
+    trio_drop(GR_MSG_BALLOT, false);
+    trio_mend();
+}
+
+// restart-1, restart-3, restart-4.
+static void restarts_when_asked(void)
+{
+    lose_two_disks();
+    trio_everywhere("GET k", "-TRYAGAIN");
+    trio_check(gr_node_is_refusing(trio_node(A), partition_of("k")), "the partition refuses");
+    trio_event(C, (struct gr_event){.type = GR_EVENT_ACCEPT_LOSS});
+    trio_mend();
+    trio_expect(B, "INCR k", "2");
+    for (int node = A; node < TRIO; node++) {
+        const struct gr_clock *clock = gr_node_clock(trio_node(node), partition_of("k"));
+        trio_check(gr_node_stats(trio_node(node)).strict_refusing == 0, "no partition refuses");
+        trio_check(gr_clock_base(clock, GR_STRICT_ACTOR) > UINT32_MAX, "no number is used again");
+    }
+}
+
+static void restarts_in_memory(void)
+{
+    for (int node = A; node < TRIO; node++) {
+        trio_config(node)->is_volatile = true;
+        trio_restart(node);
+    }
+    trio_mend();
+    lose_two_disks();
+    trio_expect(B, "INCR k", "2");
+}
+
+int main(void)
+{
+    static const struct trio_story stories[] = {
+        {"a minority refuses reads", refuses_in_a_minority, 2,
+            {GR_CANARY_STRICT_READ_UNCONFIRMED, GR_CANARY_STRICT_MINORITY}},
+        {"voters refuse an old epoch", refuses_an_old_epoch, 2, {GR_CANARY_STRICT_PROMISE_BROKEN}},
+        {"a chosen write is completed", completes_a_chosen_write, 2,
+            {GR_CANARY_STRICT_FIRST_ADOPTED, GR_CANARY_STRICT_PENDING_DROPPED,
+                GR_CANARY_STRICT_SETTLED_EARLY, GR_CANARY_STRICT_REPLY_UNSETTLED}},
+        {"a read finds a chosen write", completes_a_chosen_write, 2,
+            {GR_CANARY_STRICT_READS_ORDINARY}},
+        {"a write waits for the voters' disks", waits_for_the_disks, 2,
+            {GR_CANARY_STRICT_VOTE_UNSYNCED, GR_CANARY_STRICT_APPLIED_EARLY}},
+        {"an adopted write is chosen again", chooses_again_what_it_adopts, 2,
+            {GR_CANARY_STRICT_ADOPTED_UNCHOSEN}},
+        {"a proposed command never runs again", never_repeats_a_proposal, 2,
+            {GR_CANARY_STRICT_PROPOSAL_REPEATED}},
+        {"a voter keeps the highest state", keeps_the_highest_state, 2,
+            {GR_CANARY_STRICT_OLDER_ACCEPTED}},
+        {"a replica that is behind is not read", skips_a_replica_that_is_behind, 2,
+            {GR_CANARY_STRICT_READS_BEHIND}},
+        {"survivors exchange what they lack", exchanges_when_all_are_behind, 2, {GR_CANARY_NONE}},
+        {"a new disk has no vote", gives_a_new_disk_no_vote, 2, {GR_CANARY_STRICT_ID_REUSED}},
+        {"an old copy has no vote", gives_an_old_copy_no_vote, 2,
+            {GR_CANARY_STRICT_OLD_COPY_VOTES}},
+        {"a lock ends with its term", ends_a_lock_with_its_term, 2,
+            {GR_CANARY_STRICT_LOCK_OUTLIVES}},
+        {"one cut link causes no error", survives_a_cut_link, 2, {GR_CANARY_STRICT_DUEL}},
+        {"a candidate asks the coordinator", asks_the_coordinator, 2,
+            {GR_CANARY_STRICT_UNANNOUNCED}},
+        {"a returning coordinator confirms first", confirms_after_an_absence, 2,
+            {GR_CANARY_STRICT_DOUBT_IGNORED}},
+        {"a rolling restart causes no error", restarts_without_an_error, 2, {GR_CANARY_NONE}},
+        {"the voters follow the ring", follows_the_ring, 1,
+            {GR_CANARY_STRICT_VOTERS_JUMP, GR_CANARY_STRICT_VOTER_LEAVES}},
+        {"the first state needs all members", founds_with_all_members, 2,
+            {GR_CANARY_STRICT_FOUNDED_BY_FEW}},
+        {"the operator restarts a partition", restarts_when_asked, 2,
+            {GR_CANARY_STRICT_RESTARTS_UNASKED, GR_CANARY_STRICT_NUMBERS_REUSED}},
+        {"stores in memory restart by themselves", restarts_in_memory, 2, {GR_CANARY_NONE}},
+    };
+    return trio_tell(stories, GR_COUNT(stories));
+}
