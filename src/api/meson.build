@@ -6,6 +6,7 @@ gr_api_sources = files(
     'metadata.c',
     'metric_table.c',
     'metrics.c',
+    'pattern.c',
     'status.c',
     'text.c',
 )

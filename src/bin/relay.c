@@ -4,6 +4,7 @@
 #include <string.h>
 #include <strings.h>
 
+#include "api/pattern.h"
 #include "bin/ask.h"
 #include "bin/output.h"
 
@@ -65,5 +66,9 @@ int gr_verb_bucket(const struct gr_options *options, int argc, char **argv)
     if (strcasecmp(argv[0], "use") == 0)
         return gr_complain(
             GR_EXIT_USAGE, "GR.BUCKET USE applies to one connection of a Redis client");
-    return gr_ask_relay(options, "GR.BUCKET", argc, (const char *const *)argv);
+    struct gr_options patient = *options;
+    for (int i = 2; i < argc && options->timeout_ms == 0; i += 2)
+        if (strcasecmp(argv[i], "strict") == 0) // It waits for all members.
+            patient.timeout_ms = 2 * (int64_t)GR_PATTERN_REPLY_MS_MAX;
+    return gr_ask_relay(&patient, "GR.BUCKET", argc, (const char *const *)argv);
 }

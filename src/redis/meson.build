@@ -31,6 +31,7 @@ gr_redis_sources = files(
     'data/redis_random.c',
     'data/redis_set_inputs.c',
     'data/redis_sets.c',
+    'data/redis_strict.c',
     'data/redis_zsets.c',
     'data/redis_zrange.c',
     'data/redis_zset.c',

@@ -115,6 +115,7 @@ struct gr_redis_shared {
     uint64_t slow_us;   // commands that take so long enter the slow log; 0: none do
     uint64_t pepper_id; // equal in clusters whose password hashes are compatible
     struct gr_buckets buckets;
+    struct gr_patterns patterns; // of strict keys; the host's, valid until it is called
     struct gr_users
         users; // the host changes them, then calls gr_redis_users_changed for every session
     struct gr_list denials; // ACL LOG
@@ -169,12 +170,24 @@ struct gr_redis_guard {
     bool (*keep_bucket)(void *host, struct gr_bytes name, struct gr_bytes value, char *why);
 };
 
+enum gr_strict_ask { GR_STRICT_CLOSE, GR_STRICT_TURN_OFF, GR_STRICT_ACCEPT_LOSS };
+
+// Who keeps the patterns of strict keys (shell/membership/strictness.c). `why` is as in struct gr_redis_guard.
+struct gr_redis_strict {
+    bool (*admits)(void *host, enum gr_strict_ask ask, char *why);
+    // Saves these entries, and puts them into shared->patterns. False: nothing has changed.
+    bool (*keep)(void *host, const struct gr_patterns *changes, char *why);
+    struct gr_closing_view (*progress)(void *host); // of shared->patterns
+    void (*accept_loss)(void *host);
+};
+
 // What a session asks of its host. Every function gets `host`. None may free the session; submit
 // and link may call gr_redis_result and gr_redis_acked back before they return.
 struct gr_redis_host {
     void *host;
     struct gr_redis_shared *shared;
     const struct gr_redis_guard *guard;
+    const struct gr_redis_strict *strict;
     const struct gr_redis_scripts *scripts;                 // NULL: this host runs none
     uint32_t (*agreed)(void *host, enum gr_agreed_key key); // as it is in force
 

@@ -18,6 +18,7 @@
 //                plan.c      staging and committing membership changes
 //                staged.c    merging concurrently staged changes
 //                called.c    version-vector pruning
+//                strictness.c  the patterns of strict keys
 //                switch.c    the upgrade switchover to a new peer protocol version
 //   security/    TLS, users, join tokens and the audit log; guard.h lists the files
 //   peer/        link.c      connections to the other members
@@ -372,6 +373,7 @@ struct gr_called {
     uint64_t at_ms;                      // since when that is so, or the run
     uint64_t greeted_ms;                 // when the last link came up
     bool knows, met[GR_MEMBERS_MAX];     // called-2
+    bool is_old_copy;                    // called-5: the node has been told
     bool said;                           // that it cannot be written down was logged
     struct gr_word word;                 // of this node; life 0: it has said none
     bool news[GR_MEMBERS_MAX], any_news; // whose words the node is to be told
@@ -384,12 +386,48 @@ void gr_called_greeted(
     struct gr_server *server, uint16_t member, const struct gr_handshake_peer *other);
 uint64_t gr_called_known(const struct gr_server *server); // what this node says in its HELLO
 void gr_called_look(struct gr_server *server);            // once a second
+// Starts a round for the actors up to that number, unless one has been started.
+void gr_called_retire(struct gr_server *server, uint64_t number);
 // A WORD effect.
 void gr_called_word(struct gr_server *server, const struct gr_word *word);
 // The store of that member was put back, or two processes run from it.
 bool gr_called_is_twice(const struct gr_server *server, uint16_t member);
 void gr_called_learned(struct gr_server *server, const struct gr_fact *fact);
 void gr_called_settle(struct gr_server *server); // for gr_roster_settle
+
+// ---- strict keys -----------------------------------------------------------------------------
+
+// What this process has seen of a pattern.
+struct gr_strictness_history {
+    uint64_t since_ms; // it has had its version
+    uint64_t horizon;  // the highest
+};
+
+struct gr_strictness {
+    struct gr_arena arena;                 // of clients.shared.patterns and `history`
+    struct gr_strictness_history *history; // of each entry
+    uv_timer_t timer;
+    bool news;           // for gr_roster_settle
+    bool is_unsaved;     // the facts have changes that the table lacks
+    bool is_untold;      // the table has changes that the node lacks
+    bool has_complained; // that they cannot be saved
+    bool accepts_loss;   // the node is to be told
+};
+
+extern const struct gr_redis_strict gr_strictness_face;
+void gr_strictness_init(struct gr_server *server);
+void gr_strictness_open(struct gr_server *server); // the FACTS file has been read
+void gr_strictness_load(struct gr_server *server, struct gr_node *node); // a run begins
+void gr_strictness_close(struct gr_server *server);
+void gr_strictness_deinit(struct gr_server *server);
+void gr_strictness_learned(struct gr_server *server);
+void gr_strictness_greet(
+    struct gr_server *server, uint16_t member); // before anything else on its link
+// For gr_roster_settle: the first before the node hears other news, the second afterwards.
+void gr_strictness_settle(struct gr_server *server);
+void gr_strictness_look(struct gr_server *server);
+bool gr_strictness_is_closed(const struct gr_server *server);     // any pattern
+bool gr_strictness_is_uninformed(const struct gr_server *server); // strictness-4
 
 // ---- plans -----------------------------------------------------------------------------------
 
@@ -635,6 +673,7 @@ struct gr_server {
     struct gr_talks talks;
     struct gr_roster roster;
     struct gr_called called;
+    struct gr_strictness strict;
     struct gr_plan plan;
     struct gr_clients clients;
     struct gr_guard_clients guard_clients;

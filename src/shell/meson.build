@@ -33,6 +33,7 @@ gr_shell_sources = files(
     'membership/plan.c',
     'membership/roster.c',
     'membership/staged.c',
+    'membership/strictness.c',
     'membership/switch.c',
     'membership/talk.c',
     'membership/talk_scripts.c',

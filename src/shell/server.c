@@ -72,6 +72,7 @@ static struct gr_node *make_node(struct gr_server *server)
     node.ring = &server->roster.told[server->roster.told_last];
     node.newcomer = true;
     node.blank = server->datadir.created && server->this_run >> 32 == 1;
+    node.is_volatile = gr_config_is(config, GR_SETTING_ENGINE, "memory");
     node.r = (uint8_t)server->roster.agreed[GR_AGREED_R];
     node.w = (uint8_t)server->roster.agreed[GR_AGREED_W];
     node.pr = (uint8_t)server->roster.agreed[GR_AGREED_PR];
@@ -148,7 +149,8 @@ void gr_server_look(struct gr_server *server)
         shared->members_lost) // it may return before the next periodic look
         gr_face_note_slots(server);
     bool was_founding = server->roster.is_founding;
-    if (server->node == NULL || server->serving || gr_founding_look(server))
+    if (server->node == NULL || server->serving || gr_strictness_is_uninformed(server) ||
+        gr_founding_look(server))
         return;
     if (was_founding) { // founding-5: the node learns only now who holds what
         server->learning_ms = uv_now(&server->loop);
@@ -256,6 +258,7 @@ static enum gr_err open_run(struct gr_server *server, char *ret_why, size_t why_
     gr_called_begin(server);
     gr_storage_begin(storage, server->actor);
     struct gr_node *node = make_node(server);
+    gr_strictness_load(server, node);
     err = gr_storage_load(storage, node, ret_why, why_size);
     if (err != GR_OK) {
         gr_node_free(node);
@@ -465,6 +468,7 @@ void gr_server_finish(struct gr_server *server)
     gr_clients_close(server);
     gr_links_close(server);
     gr_roster_close(server);
+    gr_strictness_close(server);
     gr_logins_close(server);
     gr_audit_look(server);
     gr_talks_close(server);
@@ -549,6 +553,7 @@ static void init_loop(struct gr_server *server)
     gr_links_init(server);
     gr_talks_init(server);
     gr_roster_init(server);
+    gr_strictness_init(server);
     gr_clients_init(server);
     gr_logins_init(server);
 }
@@ -630,6 +635,7 @@ static int serve(struct gr_server *server)
     gr_trust_deinit(&server->trust);
     gr_links_deinit(server);
     gr_roster_deinit(server);
+    gr_strictness_deinit(server);
     gr_plan_deinit(server);
     gr_talks_deinit(server);
     return server->removed ? GR_SERVER_REMOVED : server->unsynced ? GR_SERVER_FAILED : code;

@@ -31,6 +31,7 @@ enum gr_fact_kind {
     GR_FACT_USER, // key: hash of a name. Its passwords and rules (redis/admin/user.h); empty: deleted
     GR_FACT_AUTHORITY, // key 0. The cluster's own CA (shell/security/authority.h)
     GR_FACT_BUCKET,    // key: hash of a name. The bucket's properties (api/bucket.h)
+    GR_FACT_PATTERN,   // key: hash of a bucket and a glob. Which keys are strict (api/pattern.h)
     GR_FACT_KINDS      // those from here on are of later programs
 };
 enum { GR_FACT_KIND_MAX = 255 };

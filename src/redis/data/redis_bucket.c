@@ -7,10 +7,11 @@
 //       the increments of core/request/update.c.
 //   redis_bucket-3  A drop resets the properties and flushes the bucket. Each name that was ever
 //       dropped has a watermark in every partition, so it counts toward GR_BUCKETS_MAX. FLUSHDB
-//       is allowed only in a named bucket that already counts, because it has properties.
+//       is allowed only in a named bucket that already counts, because it has properties. The patterns of strict
+//       keys outlast a drop and a reset.
 //
 // Owns: nothing.
-#include "redis/redis_inside.h"
+#include "redis/data/redis_strict.h"
 
 // ---- which bucket ----------------------------------------------------------------------------
 
@@ -123,15 +124,16 @@ GR_REDIS_RUN(gr_bucket_get)
     if (cmd->failed || (cmd->arg_count == 3 && !read_name(cmd)))
         return;
     bool named = cmd->arg_count == 3;
-    const struct gr_props *props =
-        gr_buckets_find(&session->host.shared->buckets, named ? cmd->arg[2] : gr_bytes(NULL, 0));
+    struct gr_bytes name = named ? cmd->arg[2] : gr_bytes(NULL, 0);
+    const struct gr_props *props = gr_buckets_find(&session->host.shared->buckets, name);
+    const struct gr_patterns *patterns = &session->host.shared->patterns;
     uint8_t n = session->host.ring(session->host.host)->n;
     uint32_t w = gr_props_get(props, GR_PROP_W, cluster_quorum(session, GR_AGREED_W, n));
     bool syncs =
         session->host.agreed(session->host.host, GR_AGREED_DURABILITY) == GR_DURABILITY_COMMIT;
     uint32_t dw = syncs && w <= GR_QUORUM_ALL ? w : 0;
     struct gr_resp resp = gr_redis_reply(session, cmd);
-    gr_resp_map(&resp, GR_PROP_COUNT + 1u + named);
+    gr_resp_map(&resp, GR_PROP_COUNT + 1u + named + gr_redis_strict_entries(patterns, name));
     if (named) {
         gr_resp_text(&resp, "name");
         gr_resp_bulk(&resp, cmd->arg[2]);
@@ -150,6 +152,7 @@ GR_REDIS_RUN(gr_bucket_get)
     reply_flag(&resp, GR_PROP_NOTFOUND_OK, gr_props_get(props, GR_PROP_NOTFOUND_OK, true));
     gr_resp_entry_integer(&resp, "ttl", gr_props_get(props, GR_PROP_TTL, 0));
     reply_flag(&resp, GR_PROP_TTL_RENEW, gr_props_get(props, GR_PROP_TTL_RENEW, false));
+    gr_redis_strict_reply(&resp, patterns, name);
 }
 
 // False: failed.
@@ -184,6 +187,8 @@ static void read_prop(const struct gr_redis *session, struct gr_redis_command *c
             "ERR n_val must be %u: all buckets have the cluster's replication factor, because a "
             "partition has one clock and one Merkle tree for all its keys",
             n);
+    else if (gr_redis_is(name, GR_PROP_STRICT))
+        gr_redis_strict_read(cmd, value);
     else if (prop == GR_PROP_COUNT && !gr_redis_is(name, "n_val"))
         gr_redis_fail(cmd, "ERR unknown bucket property '%.*s'", GR_TEXT_SHOWN(name));
 }
@@ -191,6 +196,10 @@ static void read_prop(const struct gr_redis *session, struct gr_redis_command *c
 // GR.BUCKET SET name [property value ...]
 GR_REDIS_RUN(gr_bucket_set)
 {
+    if (cmd->waiting) {
+        gr_redis_strict_continue(session, cmd);
+        return;
+    }
     if (cmd->arg_count % 2 == 0)
         gr_redis_fail_arity(cmd);
     if (cmd->failed || !read_name(cmd))
@@ -204,8 +213,10 @@ GR_REDIS_RUN(gr_bucket_set)
                            "last-write-wins keeps no siblings");
     if (!gr_props_get(&props, GR_PROP_TTL_RENEW, false)) // 0.3.0 could not restore it from a backup
         props.set &= ~(1u << GR_PROP_TTL_RENEW);
+    if (!cmd->failed)
+        gr_redis_strict_check(session, cmd);
     if (!cmd->failed && keep(session, cmd, &props))
-        gr_redis_run_ok(session, cmd);
+        gr_redis_strict_change(session, cmd);
 }
 
 GR_REDIS_RUN(gr_bucket_reset)

@@ -148,7 +148,8 @@ GR_REDIS_PREPARE(flush)
         cmd->ask.key.bucket = gr_redis_bucket(cmd);
     cmd->total = 1;
     if (cmd->ask.key.bucket.size > 0 && cmd->database == GR_DATABASE_NAMED && // redis_bucket-3
-        gr_buckets_find(&session->host.shared->buckets, cmd->ask.key.bucket)->set == 0)
+        gr_buckets_find(&session->host.shared->buckets, cmd->ask.key.bucket)->set == 0 &&
+        !gr_patterns_have(&session->host.shared->patterns, GR_PATTERN_STRICT, &cmd->ask.key.bucket))
         gr_redis_fail(cmd,
             "ERR FLUSHDB is not allowed in a named bucket without properties; use GR.BUCKET DROP");
 }

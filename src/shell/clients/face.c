@@ -390,6 +390,7 @@ struct gr_redis_host gr_face_host(struct gr_server *server)
         .host = server,
         .shared = &server->clients.shared,
         .guard = &gr_guard_face,
+        .strict = &gr_strictness_face,
         .scripts = &server->clients.scripts.face,
         .agreed = agreed,
         .submit = submit,

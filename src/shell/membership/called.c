@@ -118,6 +118,9 @@ static void look_at_run(struct gr_server *server, const struct gr_handshake_peer
             other->name, (unsigned)(other->seen >> 32),
             (unsigned long long)server->datadir.store_id, (unsigned)(own >> 32));
     server->outrun = GR_MAX(server->outrun, other->seen);
+    if (!server->called.is_old_copy) // Its votes on strict writes may have been forgotten.
+        gr_turn_step(server, &(struct gr_event){.type = GR_EVENT_OLD_COPY});
+    server->called.is_old_copy = true;
     struct gr_fact fact =
         gr_fact_make(GR_FACT_TWICE, server->datadir.store_id, 1, gr_bytes(NULL, 0));
     // It is on the disk before anybody can take the next run of this store for the one that follows.
@@ -170,6 +173,12 @@ void gr_called_look(struct gr_server *server)
         call_in(server, number);
 }
 
+void gr_called_retire(struct gr_server *server, uint64_t number)
+{
+    if (number > known_number(server) && number <= CALLED_MAX)
+        call_in(server, number);
+}
+
 // ---- words -------------------------------------------------------------------------------------
 
 static void say_word(struct gr_server *server)
@@ -185,8 +194,17 @@ static void say_word(struct gr_server *server)
 
 void gr_called_word(struct gr_server *server, const struct gr_word *word)
 {
+    struct gr_members *members = &server->talks.members;
+    bool is_awaited =
+        word->patterns != server->called.word.patterns || gr_strictness_is_closed(server);
     server->called.word = *word;
     say_word(server);
+    if (!is_awaited) // Clients are refused until these words have arrived, so gossip is too slow.
+        return;
+    server->strict.news = true;
+    const struct gr_known *known = gr_facts_find(&members->facts, GR_FACT_WORD, members->member[0]);
+    for (uint16_t m = 1; m < members->count && known != NULL; m++)
+        gr_gossip_tell(members, m, known);
 }
 
 bool gr_called_is_twice(const struct gr_server *server, uint16_t member)

@@ -435,6 +435,9 @@ void gr_roster_learned(struct gr_server *server, const struct gr_fact *fact)
     case GR_FACT_WORD:
         gr_called_learned(server, fact);
         return;
+    case GR_FACT_PATTERN:
+        gr_strictness_learned(server);
+        return;
     case GR_FACT_USER:
     case GR_FACT_AUTHORITY:
     case GR_FACT_BUCKET:
@@ -452,7 +455,7 @@ bool gr_roster_settle(struct gr_server *server)
 {
     struct gr_roster *roster = &server->roster;
     if (!roster->news && !roster->any_holds_news && !roster->staged_news &&
-        !server->called.any_news)
+        !server->called.any_news && !server->strict.news)
         return false;
     if (gr_roster_is_banned(server, server->datadir.store_id)) {
         gr_server_removed(server);
@@ -471,6 +474,7 @@ bool gr_roster_settle(struct gr_server *server)
         roster->staged_news = false;
         gr_staged_learned(server);
     }
+    gr_strictness_settle(server);
     if (server->node == NULL) {
         gr_server_told(server);
         return true;
@@ -480,6 +484,7 @@ bool gr_roster_settle(struct gr_server *server)
     tell_all_holds(server);
     if (server->called.any_news)
         gr_called_settle(server);
+    gr_strictness_look(server);
     gr_server_look(server);
     return true;
 }
@@ -633,6 +638,7 @@ enum gr_err gr_roster_open(struct gr_server *server, char *ret_why, size_t why_s
     enum gr_err err = load(server, ret_why, why_size);
     if (err != GR_OK)
         return err;
+    gr_strictness_open(server);
     bool known = find_fact(server, GR_FACT_RING, 0) != NULL;
     if (!known && !joins && founder(server, name) == NULL) {
         snprintf(ret_why, why_size,

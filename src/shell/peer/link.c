@@ -251,6 +251,7 @@ static void attach(struct gr_conn *conn, struct gr_peer_link *peer)
     if (calls_back && peer->dialled != NULL && peer->dialled->from[0] == '\0')
         gr_conn_close(peer->dialled, NULL);
     peer->conn = conn;
+    gr_strictness_greet(server, peer->member);
     peer->secret = other->secret;
     peer->is_absent = false;
     if (!conn->visit || peer->dialled == conn)
@@ -300,6 +301,8 @@ static void on_done(struct gr_conn *conn)
     }
     if (other->frame_version_min >= GR_FRAME_VERSION || gr_switch_is_due(server))
         gr_switch_told(server);
+    if (gr_strictness_is_uninformed(server))
+        gr_links_part(server);
     if (conn->stream.closing)
         return;
     gr_roster_introduce(server, gr_conn_version(conn), &conn->out);
@@ -326,6 +329,8 @@ void gr_links_part(struct gr_server *server)
         bool met = conn->done && conn->peer != NULL;
         if (due)
             gr_conn_close(conn, "this node cannot record the disk format upgrade");
+        else if (gr_strictness_is_uninformed(server))
+            gr_conn_close(conn, "this node cannot save the patterns of strict keys");
         else if (conn->handshake.self.frame_version_min < spoken &&
                  (!met || gr_conn_version(conn) < spoken))
             gr_conn_close(conn,

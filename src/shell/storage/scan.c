@@ -8,6 +8,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "shell/os/log.h"
 #include "wire/disk/disk.h"
 
 // Entries and dots that grow in an arena: doubled, the old half is left to the arena.
@@ -379,6 +380,20 @@ static enum gr_err feed_pending(
     return err;
 }
 
+// A node without the row has no vote until the other voters admit it again, which is safe.
+static void feed_voter(struct gr_node *node, uint32_t partitions, struct gr_bytes key,
+    struct gr_bytes value, struct gr_arena *arena)
+{
+    uint32_t partition = 0;
+    struct gr_voter_row row;
+    if (gr_disk_read_voter(key, value, arena, &partition, &row) == GR_OK && partition < partitions)
+        gr_node_load_voter(node, partition, &row);
+    else
+        gr_log(GR_LOG_WARN,
+            "a voter row for strict keys is corrupt and is ignored; this node votes "
+            "in that partition again once the other owners have admitted it");
+}
+
 static enum gr_err feed_kind(struct gr_store *store, struct gr_store_snapshot *snapshot,
     uint32_t partitions, enum gr_disk_kind kind, struct gr_node *node)
 {
@@ -404,6 +419,8 @@ static enum gr_err feed_kind(struct gr_store *store, struct gr_store_snapshot *s
             err = feed_hint(node, key, value, &arena);
         else if (kind == GR_DISK_PENDING)
             err = feed_pending(node, key, value, &arena);
+        else if (kind == GR_DISK_VOTER)
+            feed_voter(node, partitions, key, value, &arena);
         else if (kind == GR_DISK_GARBAGE)
             gr_node_load_garbage(node);
         else
@@ -426,7 +443,7 @@ enum gr_err gr_scan_load(struct gr_store *store, uint32_t partitions, struct gr_
         {GR_DISK_HOLDS, "holder"}, {GR_DISK_LEFTOVER, "leftover context"},
         {GR_DISK_OWED, "pending repair"}, {GR_DISK_FLOOR, "flush watermark"},
         {GR_DISK_HINT, "hinted handoff"}, {GR_DISK_PENDING, "pending write"},
-        {GR_DISK_GARBAGE, "garbage"}, {GR_DISK_STAGED, "transfer"}};
+        {GR_DISK_GARBAGE, "garbage"}, {GR_DISK_STAGED, "transfer"}, {GR_DISK_VOTER, "voter"}};
     struct gr_store_snapshot *snapshot = gr_store_snapshot_open(store);
     enum gr_err err = GR_OK;
     for (size_t i = 0; err == GR_OK && i < GR_COUNT(kinds); i++) {

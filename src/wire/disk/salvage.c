@@ -17,6 +17,8 @@
 //   salvage-5  Every record is in the index of left-over context until a clock's base covers it.
 //       Hints are kept as they are; floors as unswept, for rows may have come back.
 //   salvage-6  Old generations are left behind. A pending write is kept, so that it is finished.
+//   salvage-7  No voter row is kept. A damaged store can return an old version of one, and the node would then break
+//       a promise.
 //
 // Owns: count and sum per partition. Bounds: as for one write.
 #include "wire/disk/salvage.h"

@@ -324,6 +324,17 @@ static void pending_row(struct gr_verify *verify, struct gr_bytes row_key, struc
             &verify->partition[partition_of(verify, write.key.slot)].clock, &write.dot);
 }
 
+static void voter_row(struct gr_verify *verify, struct gr_bytes row_key, struct gr_bytes value)
+{
+    uint32_t number;
+    struct gr_voter_row row;
+    if (gr_disk_read_voter(row_key, value, &verify->arena, &number, &row) != GR_OK ||
+        number >= verify->partitions)
+        find(verify, (struct gr_verify_finding){.kind = GR_VERIFY_VOTER,
+                         .partition = named_partition(verify, row_key),
+                         .row_key = row_key});
+}
+
 // ---- the whole -------------------------------------------------------------------------------
 
 void gr_verify_row(struct gr_verify *verify, struct gr_bytes row_key, struct gr_bytes value)
@@ -362,6 +373,9 @@ void gr_verify_row(struct gr_verify *verify, struct gr_bytes row_key, struct gr_
         return;
     case GR_DISK_HOLDS:
         holds_row(verify, row_key, value);
+        return;
+    case GR_DISK_VOTER:
+        voter_row(verify, row_key, value);
         return;
     case GR_DISK_LEFTOVER:
         leftover_row(verify, row_key);

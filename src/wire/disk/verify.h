@@ -51,7 +51,9 @@
         "the context stays on disk until the key is written")                                      \
     X(LEFTOVER_EXTRA, "context-extra", "the context index refers to a record without a context",   \
         "this costs one extra lookup; if the record was lost, a count or sum finding reports "     \
-        "it")
+        "it")                                                                                      \
+    X(VOTER, "voter", "a voter row for strict keys is corrupt",                                    \
+        "start the node: it ignores the row, and votes again once the other owners have admitted it")
 
 enum gr_verify_kind {
 #define X(symbol, name, what, then) GR_VERIFY_##symbol,
