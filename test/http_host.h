@@ -93,13 +93,13 @@ static inline void http_host_connect(struct http_host *host)
     struct gr_redis_shared *shared = &host->host.shared;
     if (host->http != NULL)
         gr_http_free(host->http);
-    host->http =
-        gr_http_new(&(struct gr_http_host){host, &shared->buckets, &shared->traffic, &shared->now,
-                        host_wall, http_host_node, http_host_unready, http_host_random,
-                        http_host_call, http_host_reply, http_host_authorize, http_host_log_out,
-                        http_host_needs_loopback, http_host_report, http_host_demo},
-            &(struct gr_http_config){
-                .hosts = GR_HTTP_HOSTS_LOCAL, .own_host = "node.example", .timeout_s = 30});
+    host->http = gr_http_new(
+        &(struct gr_http_host){host, &shared->buckets, &shared->patterns, &shared->traffic,
+            &shared->now, host_wall, http_host_node, http_host_unready, http_host_random,
+            http_host_call, http_host_reply, http_host_authorize, http_host_log_out,
+            http_host_needs_loopback, http_host_report, http_host_demo},
+        &(struct gr_http_config){
+            .hosts = GR_HTTP_HOSTS_LOCAL, .own_host = "node.example", .timeout_s = 30});
 }
 
 static inline void http_host_open(struct http_host *host)

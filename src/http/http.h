@@ -10,6 +10,7 @@
 
 #include "api/commands.h"
 #include "api/metrics.h"
+#include "api/pattern.h"
 #include "api/protocol.h"
 #include "core/members/agreed.h"
 #include "wire/token.h"
@@ -28,6 +29,7 @@ struct gr_http_node {
 struct gr_http_host {
     void *host;
     const struct gr_buckets *buckets;
+    const struct gr_patterns *patterns;
     struct gr_traffic *traffic;
     const struct gr_instant *now; // recent
     struct gr_wall (*wall)(void *host);

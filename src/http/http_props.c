@@ -3,6 +3,8 @@
 //   http_props-1  A property of Riak that has no meaning here is shown with Riak's default. Setting it
 //       is accepted if that has no effect that an application could rely on, and refused otherwise.
 //   http_props-2  A PUT changes all its properties or none.
+//   http_props-3  Riak's `consistent` says whether the whole bucket is strict. Clients send false as its default, so that
+//       value leaves other patterns alone.
 //
 // Owns nothing.
 #include <jansson.h>
@@ -39,10 +41,17 @@ static const struct foreign {
     {"search_index", NULL, search},
     {"backend", NULL, "all buckets share one storage engine"},
     {"datatype", NULL, "Riak's data types are not supported"},
-    {"consistent", NULL, "Gramme has no strongly consistent buckets"},
     {"write_once", NULL, "write-once buckets are not supported"},
     {"repl", NULL, "every bucket is replicated to all sites of the cluster"},
 };
+
+// http_props-3.
+static bool is_consistent(const struct gr_http *http)
+{
+    const struct gr_pattern *all =
+        gr_pattern_find(http->host.patterns, http->request.bucket, gr_bytes_text(GR_PATTERN_ALL));
+    return all != NULL && gr_pattern_state(all) == GR_PATTERN_STRICT;
+}
 
 // bucket-5. The result is in `arena`.
 static struct gr_reply with_words(
@@ -72,7 +81,7 @@ static void on_props(struct gr_http *http, const struct gr_reply *reply)
     for (size_t i = 0; i < GR_COUNT(foreign); i++)
         if (foreign[i].shown != NULL)
             gr_text_print(&http->text, ", \"%s\": %s", foreign[i].name, foreign[i].shown);
-    gr_text_add(&http->text, "}}\n");
+    gr_text_add(&http->text, is_consistent(http) ? ", \"consistent\": true}}\n" : "}}\n");
     gr_http_send_json(http);
 }
 
@@ -112,6 +121,32 @@ static bool is_off(const char *name, const json_t *value)
            (json_is_array(value) && json_array_size(value) == 0);
 }
 
+// Appends `strict` once for each pattern. `value` is that of `strict` or of `consistent`.
+static void add_strict(
+    struct gr_http *http, const json_t *value, struct gr_bytes *word, uint32_t *count)
+{
+    size_t patterns = json_array_size(value);
+    for (size_t i = 0; i < GR_MAX(patterns, (size_t)1); i++) {
+        const json_t *one = patterns > 0 ? json_array_get(value, i) : value;
+        bool is_none = patterns == 0 && (json_is_null(one) || json_is_array(one));
+        word[(*count)++] = gr_bytes_text("strict");
+        word[(*count)++] = is_none ? gr_bytes_text("false") : gr_http_json_word(http, one);
+    }
+}
+
+// http_props-3. False: the request has been answered.
+static bool read_consistent(
+    struct gr_http *http, const json_t *value, struct gr_bytes *word, uint32_t *count)
+{
+    if (json_is_true(value))
+        add_strict(http, value, word, count);
+    else if (!is_off("consistent", value))
+        gr_http_fail(http, 400, "consistent must be true or false");
+    else if (is_consistent(http))
+        add_strict(http, json_false(), word, count);
+    return json_is_true(value) || is_off("consistent", value);
+}
+
 // Appends the names and values for GR.BUCKET SET. False: the request has been answered.
 static bool read_props(struct gr_http *http, json_t *props, struct gr_bytes *word, uint32_t *count)
 {
@@ -123,7 +158,14 @@ static bool read_props(struct gr_http *http, json_t *props, struct gr_bytes *wor
             gr_http_fail(http, 400, "the property %s cannot be set: %s", name, other->refusal);
             return false;
         }
-        if (other != NULL)
+        bool names_strict = strcmp(name, "strict") == 0;
+        bool names_consistent = strcmp(name, "consistent") == 0;
+        if (names_consistent && !read_consistent(http, value, word, count))
+            return false;
+        if (names_strict)
+            add_strict(http, value, word, count);
+        if (other != NULL || names_strict || names_consistent ||
+            strcmp(name, "strict_pending") == 0) // it is only shown
             continue;
         word[(*count)++] = gr_arena_copy(&http->arena, gr_bytes_text(name));
         word[(*count)++] =
@@ -138,8 +180,8 @@ void gr_http_put_props(struct gr_http *http)
     if (root == NULL)
         return;
     json_t *props = json_object_get(root, "props");
-    struct gr_bytes *word =
-        gr_arena_array(&http->arena, struct gr_bytes, 3 + 2 * json_object_size(props));
+    size_t pairs = json_object_size(props) + json_array_size(json_object_get(props, "strict"));
+    struct gr_bytes *word = gr_arena_array(&http->arena, struct gr_bytes, 3 + 2 * pairs);
     uint32_t count = 3;
     word[0] = gr_bytes_text("GR.BUCKET");
     word[1] = gr_bytes_text("SET");

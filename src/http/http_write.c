@@ -12,6 +12,8 @@
 //       cannot be read.
 //   http_write-4  A PUT never replaces a hash or set. An owner refuses a write with a context. A bucket
 //       without siblings writes without one, so the key's type is read first, if that is possible.
+//   http_write-5  Every conditional write of a strict key is a transaction, so its conditions still hold when it takes
+//       effect.
 //
 // Owns nothing. Limits: ATTEMPTS_MAX transactions for one request.
 #include "api/json.h"
@@ -23,6 +25,14 @@ enum { ATTEMPTS_MAX = 16, NEW_KEY_BYTES = 22 };
 static bool deletes(const struct gr_http *http)
 {
     return http->request.method == GR_DELETE;
+}
+
+static bool is_strict(const struct gr_http *http)
+{
+    if (http->host.patterns->count == 0)
+        return false;
+    struct gr_key key = gr_key_make(http->request.bucket, http->request.key);
+    return gr_patterns_state(http->host.patterns, &key) != GR_PATTERN_OFF;
 }
 
 static struct gr_bytes context_of(struct gr_http *http)
@@ -164,6 +174,7 @@ static void on_current(struct gr_http *http, const struct gr_reply *reply)
     struct gr_http_object object = gr_http_object_of(http, reply);
     if (gr_http_test_conditions(http, &object, &http->request.overwrites) != 0)
         return;
+    http->request.overwrites |= is_strict(http); // http_write-5
     if (object.collection != NULL && !deletes(http))
         gr_http_fail_wrong_type(http);
     else if (http->request.overwrites)

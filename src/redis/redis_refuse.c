@@ -13,6 +13,7 @@
 //       (redis_batch-1). No other rejection changes the meaning of later commands: a rejected
 //       HELLO, AUTH or CLIENT REPLY leaves the protocol, user or reply mode unchanged; and a rejected
 //       SUBSCRIBE delivers no messages.
+//   redis_refuse-3  `conditional = refuse` does not apply to a command whose keys are all strict.
 //
 // Owns nothing.
 #include <stdio.h>
@@ -118,10 +119,27 @@ void gr_redis_unselect(struct gr_redis *session, const struct gr_redis_command *
             name.data[0] == 0 ? "?" : (const char *)name.data);
 }
 
+// redis_refuse-3.
+static bool has_only_strict_keys(const struct gr_redis *session, struct gr_redis_command *cmd)
+{
+    struct gr_redis_places places;
+    if (!gr_redis_places(cmd->spec, cmd->arg, cmd->arg_count, &places) || places.count == 0 ||
+        cmd->spec->prepare == gr_redis_prepare_copy) // its target can be in another database
+        return false;
+    for (uint32_t i = 0; i < places.count; i++) {
+        struct gr_key key = {
+            .bucket = gr_redis_bucket(cmd), .key = cmd->arg[gr_redis_place(&places, i)]};
+        if (gr_patterns_state(&session->host.shared->patterns, &key) != GR_PATTERN_STRICT)
+            return false;
+    }
+    return true;
+}
+
 bool gr_redis_condition(struct gr_redis *session, struct gr_redis_command *cmd)
 {
     cmd->denied =
-        session->host.agreed(session->host.host, GR_AGREED_CONDITIONAL) == GR_CONDITIONAL_REFUSE;
+        session->host.agreed(session->host.host, GR_AGREED_CONDITIONAL) == GR_CONDITIONAL_REFUSE &&
+        !has_only_strict_keys(session, cmd);
     if (cmd->denied)
         gr_redis_fail(cmd,
             "ERR conditional writes and scripts are disabled (conditional = refuse), because two "

@@ -205,6 +205,28 @@ static bool reports_oom(const struct gr_redis *session, enum gr_err err)
     return is_full && session->host.agreed(session->host.host, GR_AGREED_FULL_ERROR) != 0;
 }
 
+// What this node knows of the missing majority. A transaction's result names no key.
+static void print_majority(const struct gr_redis *session, struct gr_writer *to)
+{
+    enum { TEXT_BYTES_MAX = 300 };
+    const struct gr_redis_host *host = &session->host;
+    const struct gr_ring *ring = host->ring(host->host);
+    uint16_t order[GR_MEMBERS_MAX];
+    const char *between = "; unreachable from this node: ";
+    gr_redis_print(to, " (%u of %u owners are needed", ring->n / 2 + 1, ring->n);
+    gr_ring_by_name(ring, order);
+    for (uint16_t i = 0; i < ring->member_count; i++) {
+        if (ring->member[order[i]].out || host->peer_up(host->host, order[i]))
+            continue;
+        bool is_full = to->size > TEXT_BYTES_MAX;
+        gr_redis_print(to, "%s%s", between, is_full ? "..." : ring->member[order[i]].name);
+        between = ", ";
+        if (is_full)
+            break;
+    }
+    gr_redis_print(to, ")");
+}
+
 enum gr_prefix gr_redis_result_text(
     const struct gr_redis *session, struct gr_writer *to, const struct gr_result *result)
 {
@@ -214,7 +236,9 @@ enum gr_prefix gr_redis_result_text(
     char owners[32] = "";
     if (result->primaries < result->acks && !gr_quorum_by_site(result->quorum))
         snprintf(owners, sizeof owners, ", %u of them owners", result->primaries);
-    if (result->op == GR_OP_FLUSH && result->outcome == GR_INDETERMINATE) {
+    if (result->err == GR_ERR_STRICT_FLUSH) {
+        gr_redis_print(to, "%s", info->text);
+    } else if (result->op == GR_OP_FLUSH && result->outcome == GR_INDETERMINATE) {
         gr_redis_print(to,
             "%" PRId64
             " partitions were flushed on fewer than W owners; the flush may still take effect on "
@@ -257,5 +281,7 @@ enum gr_prefix gr_redis_result_text(
         if (result->outcome == GR_INDETERMINATE && result->err != GR_ERR_NO_TICKET)
             gr_redis_print(to, "; it may still take effect");
     }
+    if (result->err == GR_ERR_STRICT_QUORUM)
+        print_majority(session, to);
     return reports_oom(session, result->err) ? GR_PREFIX_OOM : info->prefix;
 }

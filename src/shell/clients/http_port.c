@@ -125,9 +125,9 @@ static void *open_session(
 {
     struct gr_clients *clients = &server->clients;
     struct connection *connection = gr_hook_memory(NULL, sizeof *connection);
-    struct gr_http_host host = {connection, &clients->shared.buckets, &clients->shared.traffic,
-        &clients->shared.now, wall, node, unready, random_bytes, call, reply, authorize, log_out,
-        needs_loopback, report, is_demo(server) ? demo : NULL};
+    struct gr_http_host host = {connection, &clients->shared.buckets, &clients->shared.patterns,
+        &clients->shared.traffic, &clients->shared.now, wall, node, unready, random_bytes, call,
+        reply, authorize, log_out, needs_loopback, report, is_demo(server) ? demo : NULL};
     struct gr_http_config config = {.is_spare = is_spare,
         .own_host = clients->http_host,
         .own_names = gr_bytes_text(gr_config_text(server->config, GR_SETTING_TLS_NAMES)),
