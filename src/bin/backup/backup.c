@@ -60,6 +60,13 @@ static int note_cluster(struct backup *backup)
             (bucket->count > 0 && gr_bytes_equal(word[1], backup->filter.bucket)))
             gr_archive_note_write(&backup->notes, word, bucket->count + 1);
     }
+    for (uint32_t i = 0; i < target->strict.count; i++) {
+        const struct gr_pattern *pattern = &target->strict.entry[i];
+        if (backup->filter.bucket.size == 0 ||
+            gr_bytes_equal(pattern->bucket, backup->filter.bucket))
+            gr_archive_note_write(
+                &backup->notes, GR_WORDS(GR_WORD("strict"), pattern->bucket, pattern->glob));
+    }
     // The settings are only information, so a user who may not read them can still make a backup.
     reply = gr_pipe_call(&target->lane[0], GR_WORDS(GR_WORD("GR.CLUSTER"), GR_WORD("SETTINGS")));
     for (uint32_t i = 0; reply != NULL && i < reply->count; i++) {

@@ -6,6 +6,8 @@
 //       commands are sent one at a time, so the last part never overtakes another.
 //   loader-3  A checkpoint is saved only when everything before it was acknowledged.
 //   loader-4  An entry that expires on its way replaces nothing, so a mirror deletes the old value.
+//   loader-5  A write of a strict key is limited, so its parts are sent singly, with at most GR_PART_BYTES or one
+//       element. A key that still exceeds the limit is refused, and the other keys are loaded.
 //
 // Owns: one batch. Limits: BATCH_ENTRIES entries, or about BATCH_BYTES.
 #include "bin/backup/transfer.h"
@@ -113,6 +115,13 @@ static const struct gr_pipe *take_replies(struct gr_loader *loader)
         const struct gr_reply *reply = gr_pipe_reply(lane);
         loader->target->has_lost_replies |= reply == NULL;
         struct gr_queued *queued = &loader->queued[i];
+        const char *limit = gr_err_info(GR_ERR_LIMIT_STRICT)->text;
+        if (reply != NULL && reply->type == GR_REPLY_ERROR &&
+            strstr(gramme_error(lane->client), limit) != NULL) { // loader-5
+            struct gr_backup_entry entry = entry_of(loader, queued);
+            refuse(loader, &entry, limit);
+            continue;
+        }
         if (reply == NULL || reply->type == GR_REPLY_ERROR) {
             loader->queued[left++] = *queued;
             failed = lane;
@@ -153,7 +162,8 @@ void gr_loader_discard(struct gr_loader *loader)
 static bool fits_last(const struct gr_loader *loader, const struct gr_backup_entry *entry)
 {
     const struct gr_queued *last = loader->count == 1 ? loader->queued : NULL;
-    if (!entry->continues || last == NULL || !last->has_more)
+    if (!entry->continues || last == NULL || !last->has_more ||
+        gr_target_is_strict(loader->target, entry))
         return false;
     size_t bytes = last->size;
     for (uint32_t i = 0; i < entry->count; i++)
@@ -162,7 +172,7 @@ static bool fits_last(const struct gr_loader *loader, const struct gr_backup_ent
            bytes <= GR_WRITE_BYTES;
 }
 
-int gr_loader_add(struct gr_loader *loader, const struct gr_backup_entry *entry, bool replaces)
+static int add_entry(struct gr_loader *loader, const struct gr_backup_entry *entry, bool replaces)
 {
     bool is_part = entry->continues || entry->has_more, joins = fits_last(loader, entry);
     int code = is_part && !joins ? gr_loader_flush(loader) : GR_EXIT_OK; // loader-2
@@ -185,6 +195,30 @@ int gr_loader_add(struct gr_loader *loader, const struct gr_backup_entry *entry,
     queued->elements += entry->count;
     bool is_full = loader->count == BATCH_ENTRIES || loader->entries.size >= BATCH_BYTES;
     return !entry->has_more && (is_part || is_full) ? gr_loader_flush(loader) : GR_EXIT_OK;
+}
+
+// loader-5.
+int gr_loader_add(struct gr_loader *loader, const struct gr_backup_entry *entry, bool replaces)
+{
+    if (!gr_type_is_collection(entry->type) || !gr_target_is_strict(loader->target, entry))
+        return add_entry(loader, entry, replaces);
+    struct gr_backup_entry part = *entry;
+    uint32_t left = entry->count;
+    int code = GR_EXIT_OK;
+    do {
+        size_t bytes = 0;
+        for (part.count = 0; part.count < left; part.count++) {
+            bytes += part.item[part.count].name.size + part.item[part.count].value.size;
+            if (bytes > GR_PART_BYTES && part.count > 0)
+                break;
+        }
+        left -= part.count;
+        part.has_more = entry->has_more || left > 0;
+        code = add_entry(loader, &part, replaces);
+        part.item += part.count;
+        part.continues = true;
+    } while (left > 0 && code == GR_EXIT_OK);
+    return code;
 }
 
 int gr_loader_save(struct gr_loader *loader, struct gr_checkpoint *checkpoint, uint64_t keys)

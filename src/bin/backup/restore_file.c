@@ -4,6 +4,8 @@
 //       cluster's limits. A pipe is verified chunk by chunk.
 //   restore_file-2  Without --replace, a bucket gets its properties only if it has none.
 //   restore_file-3  Whatever the backup has besides keys, and the restore does not apply, is named.
+//   restore_file-4  The patterns of strict keys are added after the keys, because ordinary writes are faster and can be
+//       larger.
 #include "base/hash.h"
 #include "bin/backup/transfer.h"
 #include "bin/output.h"
@@ -33,9 +35,11 @@ static int check_entry(void *host, const struct gr_backup_entry *stored)
     restore->expired += !entry.continues && is_expired;
     if (why == NULL)
         return GR_EXIT_OK;
-    return gr_report(GR_EXIT_ERROR,
-        "cannot restore %s: %s\n  Nothing was written. Raise the limit with `gramme cluster set`.",
-        gr_report_key(entry.bucket, entry.key), why);
+    return gr_report(GR_EXIT_ERROR, "cannot restore %s: %s\n  Nothing was written. %s",
+        gr_report_key(entry.bucket, entry.key), why,
+        why == gr_err_info(GR_ERR_LIMIT_STRICT)->text
+            ? "Set the bucket's property strict to false, and restore again."
+            : "Raise the limit with `gramme cluster set`.");
 }
 
 static int load_entry(void *host, const struct gr_backup_entry *stored)
@@ -147,6 +151,52 @@ static int apply_notes(struct restore *restore)
     return code;
 }
 
+static bool is_pattern(const struct restore *restore, const struct gr_archive_note *note)
+{
+    struct gr_bytes only = restore->filter.bucket;
+    return note->count == 3 && gr_bytes_equal(note->word[0], GR_WORD("strict")) &&
+           (only.size == 0 || gr_bytes_equal(only, note->word[1]));
+}
+
+// One command sets all patterns of the bucket, because each command waits for every member.
+static void apply_patterns_of(struct restore *restore, struct gr_bytes bucket)
+{
+    struct gr_reader in = gr_reader_of(gr_writer_bytes(&restore->reader.archive.notes));
+    struct gr_bytes word[3 + 2 * GR_PATTERNS_MAX] = {
+        GR_WORD("GR.BUCKET"), GR_WORD("SET"), gr_filter_target(&restore->filter, bucket)};
+    size_t count = 3;
+    struct gr_archive_note note;
+    while (count < GR_COUNT(word) && gr_archive_note_read(&in, &restore->arena, &note)) {
+        if (is_pattern(restore, &note) && gr_bytes_equal(note.word[1], bucket)) {
+            word[count++] = note.word[0];
+            word[count++] = note.word[2];
+        }
+    }
+    const struct gr_reply *reply = NULL;
+    if (gr_target_call(&restore->target, word, count, &reply) == GR_EXIT_OK)
+        return;
+    restore->loader.totals.refused++;
+    gr_report(0, "refused the strict patterns of bucket '%s'; restore again to set them",
+        gr_text_shown(&restore->arena, word[2]));
+}
+
+// restore_file-4.
+static void apply_patterns(struct restore *restore)
+{
+    struct gr_reader in = gr_reader_of(gr_writer_bytes(&restore->reader.archive.notes));
+    struct gr_bytes done[GR_PATTERNS_MAX];
+    size_t count = 0;
+    for (struct gr_archive_note note; gr_archive_note_read(&in, &restore->arena, &note);) {
+        bool is_new = is_pattern(restore, &note);
+        for (size_t i = 0; i < count && is_new; i++)
+            is_new = !gr_bytes_equal(done[i], note.word[1]);
+        if (is_new)
+            apply_patterns_of(restore, note.word[1]);
+        if (is_new && count < GR_COUNT(done))
+            done[count++] = note.word[1];
+    }
+}
+
 static int load(struct restore *restore)
 {
     const struct gr_options *options = restore->options;
@@ -166,6 +216,8 @@ static int load(struct restore *restore)
         code = gr_backup_reader_next(
             reader, &restore->filter, &(struct gr_visitor){load_entry, restore});
     code = code != GR_EXIT_OK ? code : gr_loader_flush(&restore->loader);
+    if (code == GR_EXIT_OK)
+        apply_patterns(restore);
     if (code == GR_EXIT_OK && options->users)
         code =
             gr_users_restore(&restore->target, &reader->archive, &restore->loader.totals.refused);

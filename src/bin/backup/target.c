@@ -6,6 +6,7 @@
 #include <poll.h>
 
 #include "bin/backup/transfer.h"
+#include "core/data/strict/ballot.h"
 
 enum { REPLY_MS = 30000, PAUSE_MS = 100 };
 
@@ -41,6 +42,19 @@ static const struct gr_reply *identify(struct gr_target *target)
     return gr_bytes_equal(id->text, gr_bytes_text(target->id)) ? info : NULL;
 }
 
+// Buckets and globs alternate. The list is NULL if the cluster has no strict keys.
+static void read_patterns(struct gr_target *target, const struct gr_reply *list)
+{
+    uint32_t count = list != NULL ? list->count / 2 : 0;
+    struct gr_pattern *entry = gr_arena_array(&target->arena, struct gr_pattern, count);
+    for (size_t i = 0; i < count; i++)
+        entry[i] =
+            (struct gr_pattern){.bucket = gr_arena_copy(&target->arena, list->value[2 * i].text),
+                .glob = gr_arena_copy(&target->arena, list->value[2 * i + 1].text),
+                .version = GR_PATTERN_STRICT};
+    target->strict = (struct gr_patterns){entry, count};
+}
+
 int gr_target_open(struct gr_target *target, const struct gr_options *options)
 {
     *target = (struct gr_target){.options = options,
@@ -62,6 +76,7 @@ int gr_target_open(struct gr_target *target, const struct gr_options *options)
     target->value_max = gr_reply_number(info, "value_max");
     target->load_elements = gr_reply_number(info, "load_elements");
     target->pepper_id = gr_reply_number(info, "pepper_id");
+    read_patterns(target, gr_reply_field(info, "strict"));
     target->clock_ms = gr_reply_number(info, "time") - gr_report_now_ms();
     return GR_EXIT_OK;
 }
@@ -72,6 +87,7 @@ void gr_target_close(struct gr_target *target)
         gr_pipe_deinit(&target->lane[i]);
     gr_pipe_deinit(&target->pages);
     target->member = gr_hook_memory(target->member, 0);
+    gr_arena_deinit(&target->arena);
 }
 
 struct gr_wall gr_target_now(const struct gr_target *target)
@@ -131,6 +147,12 @@ int gr_target_call(struct gr_target *target, const struct gr_bytes *word, size_t
     return GR_EXIT_OK;
 }
 
+bool gr_target_is_strict(const struct gr_target *target, const struct gr_backup_entry *entry)
+{
+    struct gr_key key = {.bucket = entry->bucket, .key = entry->key};
+    return gr_patterns_state(&target->strict, &key) == GR_PATTERN_STRICT;
+}
+
 const char *gr_target_refuses(const struct gr_target *target, const struct gr_backup_entry *entry)
 {
     uint16_t database = gr_bucket_database(entry->bucket);
@@ -142,6 +164,8 @@ const char *gr_target_refuses(const struct gr_target *target, const struct gr_ba
             largest, entry->type == GR_TYPE_STRING
                          ? gr_value_size(entry->sibling[i].value, entry->sibling[i].has_metadata)
                          : entry->item[i].value.size);
+    if (largest > GR_STRICT_COMMIT_BYTES_MAX && gr_target_is_strict(target, entry))
+        return gr_err_info(GR_ERR_LIMIT_STRICT)->text;
     return (int64_t)largest > target->value_max ? "a value exceeds the cluster setting `value_max`"
                                                 : NULL;
 }

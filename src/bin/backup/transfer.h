@@ -8,6 +8,7 @@
 #include "bin/backup/pipe.h"
 #include "bin/backup/report.h"
 #include "core/data/bucket.h"
+#include "core/data/strict/patterns.h"
 #include "wire/resp.h"
 
 // It must not keep the entry.
@@ -70,6 +71,8 @@ struct gr_target {
     int64_t w, databases, value_max;
     int64_t pepper_id;           // 0: release 0.3.0
     int64_t load_elements;       // of one GR.LOAD with several parts; 0: it takes only one
+    struct gr_patterns strict;   // when it was opened
+    struct gr_arena arena;       // of `strict`
     int64_t clock_ms;            // the cluster's time minus gr_report_now_ms
     int64_t patience_ms;         // for which a failing command is repeated
     int64_t failing_since_ms;    // 0: the latest command has succeeded
@@ -88,7 +91,8 @@ int gr_target_recover(struct gr_target *target, const struct gr_pipe *lane);
 // A command that can be repeated. The reply is valid until the next command.
 int gr_target_call(struct gr_target *target, const struct gr_bytes *word, size_t count,
     const struct gr_reply **ret);
-// NULL, or the setting that keeps the entry out of this cluster.
+bool gr_target_is_strict(const struct gr_target *target, const struct gr_backup_entry *entry);
+// NULL, or the limit that keeps the entry out of this cluster.
 const char *gr_target_refuses(const struct gr_target *target, const struct gr_backup_entry *entry);
 // 0 if the map has no such number.
 int64_t gr_reply_number(const struct gr_reply *map, const char *name);

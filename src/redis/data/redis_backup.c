@@ -225,6 +225,22 @@ static void reply_bucket(void *host, struct gr_bytes name, const struct gr_props
     }
 }
 
+// Buckets and globs alternate.
+static void reply_patterns(const struct gr_resp *resp, const struct gr_patterns *all)
+{
+    size_t count = 0;
+    for (uint32_t i = 0; i < all->count; i++)
+        count += gr_pattern_state(&all->entry[i]) == GR_PATTERN_STRICT;
+    gr_resp_text(resp, "strict");
+    gr_resp_array(resp, 2 * count);
+    for (uint32_t i = 0; i < all->count; i++) {
+        if (gr_pattern_state(&all->entry[i]) == GR_PATTERN_STRICT) {
+            gr_resp_bulk(resp, all->entry[i].bucket);
+            gr_resp_bulk(resp, all->entry[i].glob);
+        }
+    }
+}
+
 // The smallest number of nodes that acknowledge a write at the cluster's W.
 static int64_t least_w(const struct gr_redis *session)
 {
@@ -252,7 +268,8 @@ GR_REDIS_RUN(gr_dump_info)
     for (size_t i = 0; i < sizeof token->cluster; i++)
         gr_text_print(&id, "%02x", token->cluster[i]);
     struct gr_resp resp = gr_redis_reply(session, cmd);
-    gr_resp_map(&resp, 9);
+    bool has_patterns = gr_patterns_have(&host->shared->patterns, GR_PATTERN_STRICT, NULL);
+    gr_resp_map(&resp, 9 + has_patterns);
     gr_resp_text(&resp, "cluster");
     gr_resp_bulk(&resp, gr_writer_bytes(&id));
     gr_resp_entry_integer(&resp, "time", host->wall(host->host).ms);
@@ -265,6 +282,8 @@ GR_REDIS_RUN(gr_dump_info)
     gr_resp_array(&resp, host->shared->buckets.by_id.count);
     gr_buckets_visit(&host->shared->buckets, reply_bucket, &resp);
     gr_resp_entry_integer(&resp, "pepper_id", (int64_t)(host->shared->pepper_id >> 1));
+    if (has_patterns)
+        reply_patterns(&resp, &host->shared->patterns);
     gr_writer_deinit(&id);
 }
 
