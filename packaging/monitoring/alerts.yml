@@ -52,6 +52,13 @@ groups:
           severity: warning
         annotations:
           summary: "{{ $labels.instance }} sees partitions with fewer than N reachable replicas."
+      - alert: GrammeStrictPartitionsRefusing
+        expr: gramme_strict_refusing_partitions > 0
+        for: 1m
+        labels:
+          severity: critical
+        annotations:
+          summary: "{{ $labels.instance }} has partitions that refuse commands on strict keys."
       - alert: GrammeStoreNotWritable
         expr: gramme_store_writable == 0
         for: 2m

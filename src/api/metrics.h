@@ -183,6 +183,7 @@ struct gr_metrics {
     bool has_lag;                                       // of at least one partition
     const char *lag_awaits;                             // a member, or NULL
     const char *slow_disks, *slow_links, *broken_links; // names with spaces between them, or NULL
+    const char *strict_refusing;                        // likewise partitions
     uint32_t max_age_ms;
     bool cluster_session; // it was asked through the Redis Cluster port
     const char *mode;

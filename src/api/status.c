@@ -16,6 +16,7 @@
 #include "wire/resp.h"
 
 enum { IMBALANCE_PERCENT = 15, LOAD_PER_NODE_MIN = 10, UPTIME_S_MIN = 60 };
+#define REFUSING "gramme_strict_refusing_list"
 
 // ---- reading INFO ----------------------------------------------------------------------------
 
@@ -134,6 +135,26 @@ int gr_status_imbalance(const struct gr_status_node *node, int count, int index)
     return imbalance(&node[index], &all);
 }
 
+int gr_status_refusing(struct gr_writer *to, const struct gr_status_node *node, int count)
+{
+    bool refuses[GR_PARTITIONS_MAX + 1] = {false};
+    int64_t number = 0;
+    for (int i = 0; i < count; i++)
+        for (struct gr_bytes list = gr_info_field(node[i].info, REFUSING); list.size > 0;)
+            if (gr_decimal_read(gr_text_cut(&list, ' '), &number) && number >= 0 &&
+                number < GR_PARTITIONS_MAX)
+                refuses[number] = true;
+    int found = 0;
+    for (int p = 0; p < GR_PARTITIONS_MAX; p++) {
+        if (refuses[p] && (p == 0 || !refuses[p - 1]))
+            gr_text_print(to, "%s%d", found > 0 ? ", " : "", p);
+        else if (refuses[p] && !refuses[p + 1])
+            gr_text_print(to, "-%d", p);
+        found += refuses[p];
+    }
+    return found;
+}
+
 // ---- JSON ------------------------------------------------------------------------------------
 
 static void write_text(struct gr_writer *to, const char *name, struct gr_bytes value)
@@ -159,6 +180,18 @@ static void write_names(struct gr_writer *to, const char *name, struct gr_bytes 
         gr_json_write_bytes(to, gr_text_cut(&names, ' '));
         gr_text_add(to, names.size > 0 ? ", " : "");
     }
+    gr_write_u8(to, ']');
+}
+
+static void write_refusing(struct gr_writer *to, struct gr_bytes list)
+{
+    int64_t number = 0;
+    if (list.size == 0)
+        return;
+    gr_text_add(to, ", \"strict_refusing\": [");
+    for (const char *between = "";
+         list.size > 0 && gr_decimal_read(gr_text_cut(&list, ' '), &number); between = ", ")
+        gr_text_print(to, "%s%lld", between, (long long)number);
     gr_write_u8(to, ']');
 }
 
@@ -193,6 +226,7 @@ static void write_answer(struct gr_writer *to, struct gr_bytes info)
     write_names(to, "slow_disks", gr_info_field(info, "gramme_slow_disks"));
     write_names(to, "slow_links", gr_info_field(info, "gramme_slow_links"));
     write_names(to, "broken_links", gr_info_field(info, "gramme_broken_links"));
+    write_refusing(to, gr_info_field(info, REFUSING));
     if (gr_info_field(info, "gramme_clock_names").size > 0)
         write_text(to, "horizon_waits_for", gr_info_field(info, "gramme_horizon_awaits"));
     if (gr_info_field(info, "gramme_lag_unknown_partitions").size > 0)

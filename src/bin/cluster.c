@@ -373,6 +373,7 @@ int gr_verb_cluster_settings(const struct gr_options *options, int argc, char **
 struct transfers {
     int64_t wanted, total, leaving, rate, left;
     int backlogs;
+    int64_t voting;
 };
 
 static struct transfers ask_node(const struct gr_options *options,
@@ -399,7 +400,8 @@ static struct transfers ask_node(const struct gr_options *options,
             GR_MAX(gr_ask_number(reply, "gained"),
                 gr_ask_number(reply, "wanted") + gr_ask_number(reply, "received")),
             gr_ask_number(reply, "leaving"), gr_ask_number(reply, "keys-per-second"),
-            left != NULL && left->kind == GRAMME_INTEGER ? left->integer : -1, 0};
+            left != NULL && left->kind == GRAMME_INTEGER ? left->integer : -1, 0,
+            gr_ask_number(reply, "voting")};
         if (!json && said.wanted + said.leaving > 0)
             said.backlogs = gr_ask_write_backlogs(backlogs, member->name, reply);
     }
@@ -441,7 +443,7 @@ static void add_row(
 static int64_t show_transfers(const struct gr_options *options,
     const struct gr_status_member *member, int count, int *ret_lines)
 {
-    int64_t open = 0;
+    int64_t open = 0, voting = 0;
     int silent = 0, lines = 0;
     struct gr_writer backlogs;
     gr_writer_init(&backlogs, GR_OUTPUT_BYTES_MAX);
@@ -454,6 +456,7 @@ static int64_t show_transfers(const struct gr_options *options,
         struct transfers said = ask_node(options, &member[i], is_json(options), &backlogs);
         lines += said.backlogs;
         silent += said.wanted < 0;
+        voting += said.voting;
         open += said.wanted < 0 ? 1 : said.wanted + said.leaving; // it may have some
         if (!is_json(options))
             add_row(&table, &member[i], &said);
@@ -464,10 +467,12 @@ static int64_t show_transfers(const struct gr_options *options,
         gr_table_print(&table);
     if (silent > 0 && !is_json(options))
         printf("Transfer progress is unknown for nodes that did not answer.\n");
+    if (voting > 0 && !is_json(options))
+        printf("The voters for strict keys are still changing.\n");
     gr_table_deinit(&table);
     gr_output_flush_progress(&backlogs);
-    *ret_lines = 1 + count + (silent > 0) + (isatty(STDERR_FILENO) ? lines : 0);
-    return open;
+    *ret_lines = 1 + count + (silent > 0) + (voting > 0) + (isatty(STDERR_FILENO) ? lines : 0);
+    return open + voting;
 }
 
 int gr_verb_transfers(const struct gr_options *options, int argc, char **argv)

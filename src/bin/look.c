@@ -285,6 +285,18 @@ static void add_ring_note(struct gr_table *note, const struct gr_status_node *no
     }
 }
 
+static void add_strict_note(struct gr_table *note, const struct gr_status_node *node, int count)
+{
+    struct gr_writer list;
+    gr_writer_init(&list, GR_OUTPUT_BYTES_MAX);
+    if (gr_status_refusing(&list, node, count) > 0)
+        add_alarm(note, "strict keys",
+            gr_table_format(note,
+                "these partitions have lost too many disks and refuse commands: %.*s. See `gramme repair strict --help`.",
+                (int)list.size, (const char *)list.data));
+    gr_writer_deinit(&list);
+}
+
 static void add_balance_note(
     struct gr_table *note, const struct gr_status_node *node, int count, int index)
 {
@@ -347,6 +359,7 @@ static void print_status(const struct gr_status_node *node, int count)
         "slow link or lack of CPU time: it answers much later than other nodes. Reported by");
     add_health_notes(&note, node, count, "gramme_broken_links",
         "broken link: it is running, but cannot be reached by");
+    add_strict_note(&note, node, count);
     add_ring_note(&note, node, count);
     add_waits_note(&note, &waits);
     add_horizon_note(&note, &most);
@@ -357,7 +370,7 @@ static void print_status(const struct gr_status_node *node, int count)
 }
 
 // The verdict follows from what the members say about themselves. A member that has left does not count.
-enum finding { NO_QUORUM, DOWN, STARTING, NO_WRITES, CUT_OFF, FINDINGS, NONE = FINDINGS };
+enum finding { NO_QUORUM, DOWN, STARTING, NO_WRITES, REFUSING, CUT_OFF, FINDINGS, NONE = FINDINGS };
 
 static bool says_other(struct gr_bytes info, const char *field, const char *value)
 {
@@ -378,6 +391,8 @@ static enum finding examine(const struct gr_status_node *node, bool is_any_down)
         return NO_QUORUM;
     if (says_other(info, "gramme_store", "ok"))
         return NO_WRITES;
+    if (gr_info_number(info, "gramme_strict_refusing") > 0)
+        return REFUSING;
     bool reaches_all =
         gr_info_number(info, "gramme_members_up") >= gr_info_number(info, "gramme_members");
     return reaches_all || is_any_down ? NONE : CUT_OFF;
@@ -389,6 +404,7 @@ static int verdict_of(const struct gr_status_node *node, int count)
         [DOWN] = "no answer from",
         [STARTING] = "still starting:",
         [NO_WRITES] = "the store rejects writes on",
+        [REFUSING] = "partitions refuse strict keys on",
         [CUT_OFF] = "members are unreachable from"};
     bool is_any_down = false, has_quorum = true;
     for (int i = 0; i < count; i++)

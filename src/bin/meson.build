@@ -55,6 +55,7 @@ gramme_sources = [gr_shell_hooks] + files(
     'reference/metrics.c',
     'relay.c',
     'repair.c',
+    'strict/repair_strict.c',
     'server.c',
     'tls.c',
     'top/top.c',

@@ -63,6 +63,8 @@ static const struct option table[GR_OPTION_COUNT] = {
         "Storage engine: rocksdb (default) or memory"},
     [GR_OPTION_NO_WAIT] = {"--no-wait", "", KIND_FLAG, PLACE(no_wait), 0, 0, "",
         "Start the operation and return immediately"},
+    [GR_OPTION_ACCEPT_LOSS] = {"--accept-loss", "", KIND_FLAG, PLACE(accept_loss), 0, 0, "",
+        "Accept that acknowledged writes may be undone"},
     [GR_OPTION_WATCH] = {"--watch", "", KIND_FLAG, PLACE(watch), 0, 0, "",
         "Refresh every second until complete"},
     [GR_OPTION_USER] = {"--user", "", KIND_TEXT, PLACE(user), 0, 0, "NAME",

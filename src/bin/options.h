@@ -25,7 +25,7 @@ struct gr_options {
     int64_t ttl_ms;
     const char *context; // NULL = not given
     bool blind;
-    bool no_wait, wait, check;
+    bool no_wait, wait, check, accept_loss;
     bool watch;
     const char *match; // NULL = not given
     int64_t nodes, port_base;
@@ -81,6 +81,7 @@ enum gr_option {
     GR_OPTION_FORMAT,
     GR_OPTION_CHECK,
     GR_OPTION_WAIT,
+    GR_OPTION_ACCEPT_LOSS,
     GR_OPTION_COUNT
 };
 

@@ -347,6 +347,15 @@ const struct gr_verb gr_verbs[] = {
         "Exits with status 1 if corruption was found, even if it has been repaired, or if\n"
         "an exchange failed. With `--wait`, failed exchanges are repeated.",
         ASKING | GR_TAKES(NO_WAIT) | GR_TAKES(WAIT), 1, 2, gr_verb_repair_scrub},
+    {"repair strict", "Restart partitions that refuse strict keys", "",
+        "A partition refuses commands on strict keys when half or more of its owners have\n"
+        "lost their disks. `gramme status` names such partitions. This command restarts\n"
+        "them from the remaining replicas, and waits until no partition refuses. Every\n"
+        "member must be up.\n"
+        "\n"
+        "Writes that were only on the lost disks are undone, so a lock or a token can be\n"
+        "granted twice. The command therefore does nothing without `--accept-loss`.",
+        ASKING | GR_TAKES(ACCEPT_LOSS), 0, 0, gr_verb_repair_strict},
     {"key where", "Show which nodes own a key", "KEY",
         "Prints the key's hash slot, its partition and its preference list: the nodes\n"
         "that own the key, in the order in which they are contacted.",

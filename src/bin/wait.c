@@ -141,6 +141,13 @@ static bool is_member_settled(
     }
     if (transfers > 0)
         return pending(waiting, "%s has partitions to transfer: %lld", node, (long long)transfers);
+    if (gr_info_number(info, "gramme_strict_refusing") > 0)
+        return pending(
+            waiting, "%s has partitions that refuse strict keys; see `gramme status`", node);
+    long long voting = gr_info_number(info, "gramme_transfers_voting");
+    if (voting > 0)
+        return pending(waiting, "%s has partitions whose voters for strict keys are changing: %lld",
+            node, voting);
     int64_t oldest_ms = now_ms() - 1000 * gr_info_number(info, "hint_oldest_seconds");
     bool are_new = waiting->settled_ms != 0 && oldest_ms >= waiting->settled_ms + NEW_HINT_MS;
     if (gr_info_number(info, "hints") > 0 && !are_new && waiting->hint_node == NULL) {

@@ -332,7 +332,7 @@ const struct gr_redis_spec gr_redis_table[] = {
             "[OVERWRITE] [HEADER header...]"),
         TEXT("0.1.0", "Write a value that replaces the values that a context covers")},
     {"gr.repair", -2, GR_REDIS_ADMIN, DO_RUN(gr_repair),
-        HOW("(STATUS|RUN|SCRUB) [partition]"),
+        HOW("(STATUS|RUN|SCRUB|STRICT) [partition|ACCEPT-LOSS]"),
         TEXT("0.1.0", "Show repair status, or start a repair or scrub")},
     {"gr.ticket", 2, WRITE, ONE_KEY, 'w', DO_CALL(gr_ticket, gr_ticket),
         HOW("key"), TEXT("0.2.0", "Get an idempotency token for GR.INCR")},

@@ -258,7 +258,7 @@ GR_REDIS_RUN(gr_cluster_transfers)
     struct gr_repair_view repair;
     gr_repair_look(of, session->host.now(session->host.host), &repair);
     struct gr_resp resp = gr_redis_reply(session, cmd);
-    gr_resp_map(&resp, 10);
+    gr_resp_map(&resp, 10 + (view.voting > 0));
     gr_resp_entry_integer(&resp, "version", session->host.ring(session->host.host)->version);
     gr_resp_entry_integer(&resp, "wanted", view.wanted);
     gr_resp_entry_integer(&resp, "gained", view.gained);
@@ -273,6 +273,8 @@ GR_REDIS_RUN(gr_cluster_transfers)
     gr_resp_entry_known(&resp, "seconds-left", left_s > 0, left_s);
     gr_redis_reply_backlogs(session, of, &resp);
     gr_resp_entry_integer(&resp, "received", view.received);
+    if (view.voting > 0)
+        gr_resp_entry_integer(&resp, "voting", view.voting);
 }
 
 // ---- changing --------------------------------------------------------------------------------

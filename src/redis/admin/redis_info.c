@@ -82,6 +82,16 @@ static void count_blocked(void *arg, struct gr_redis *client)
     *(uint32_t *)arg += client->waiting != NULL;
 }
 
+static const char *list_refusing(const struct reading *reading, const struct gr_node *node)
+{
+    size_t size = (size_t)reading->ring->partitions * sizeof "16384" + 1, used = 0;
+    char *list = gr_arena_take(reading->arena, size);
+    for (uint32_t p = 0; p < reading->ring->partitions; p++)
+        if (gr_node_is_refusing(node, p))
+            used += (size_t)snprintf(list + used, size - used, "%s%u", used > 0 ? " " : "", p);
+    return used > 0 ? list : NULL;
+}
+
 static void read_server(const struct reading *reading)
 {
     const struct gr_redis_host *host = reading->host;
@@ -107,6 +117,8 @@ static void read_server(const struct reading *reading)
     gr_repair_look(node, host->now(host->host), &m->repair);
     m->transfers = gr_node_transfers(node);
     m->under_replicated = gr_node_under_replicated(node);
+    if (m->node.strict_refusing > 0)
+        m->strict_refusing = list_refusing(reading, node);
 }
 
 // Every node takes writes, so each is a master to a client that asks; but for one that reaches too

@@ -4,6 +4,7 @@
 //   GR.REPAIR STATUS partition   what is known of one partition
 //   GR.REPAIR RUN [partition]    exchanges with all other owners begin now
 //   GR.REPAIR SCRUB [partition]  the disk is read again first
+//   GR.REPAIR STRICT ACCEPT-LOSS restarts the partitions that refuse strict keys, on all members
 //
 // RUN and SCRUB are answered at once with a number; what was asked for is done when STATUS shows
 // that number, or a later one, and is not busy. Names and numbers in the reply are for programs:
@@ -365,8 +366,31 @@ static void ask(struct gr_redis *session, struct gr_redis_command *cmd, const st
         &resp, "partitions", what.partition == GR_REPAIR_ALL ? view.partitions : 1);
 }
 
+static void accept_loss(struct gr_redis *session, struct gr_redis_command *cmd)
+{
+    const struct gr_redis_host *host = &session->host;
+    bool has_patterns = host->shared->patterns.count > 0;
+    char why[GR_GUARD_WHY_BYTES];
+    if (cmd->arg_count != 3 || !gr_redis_is(cmd->arg[2], "accept-loss"))
+        gr_redis_fail(cmd, "ERR GR.REPAIR STRICT requires ACCEPT-LOSS, because it can undo "
+                           "acknowledged writes of strict keys");
+    else if (has_patterns && !host->strict->admits(host->host, GR_STRICT_ACCEPT_LOSS, why))
+        gr_redis_fail_foreign(cmd, gr_bytes_text(why));
+    if (cmd->failed)
+        return;
+    if (has_patterns) {
+        host->strict->accept_loss(host->host);
+        gr_redis_audit(session, cmd, "buckets", "");
+    }
+    gr_redis_run_ok(session, cmd);
+}
+
 GR_REDIS_RUN(gr_repair)
 {
+    if (gr_redis_is(cmd->arg[1], "strict")) {
+        accept_loss(session, cmd);
+        return;
+    }
     const struct gr_node *of = session->host.node(session->host.host);
     bool status = gr_redis_is(cmd->arg[1], "status");
     bool run = gr_redis_is(cmd->arg[1], "run"), scrub = gr_redis_is(cmd->arg[1], "scrub");

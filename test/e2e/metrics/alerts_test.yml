@@ -20,6 +20,8 @@ tests:
       - {series: 'gramme_member_slow_link{job="gramme",instance="good",member="n3"}', values: 0x87 1x33}
       - {series: 'gramme_member_broken_link{job="gramme",instance="bad",member="n3"}', values: 1x120}
       - {series: 'gramme_member_broken_link{job="gramme",instance="good",member="n3"}', values: 0x87 1x33}
+      - {series: 'gramme_strict_refusing_partitions{job="gramme",instance="bad"}', values: 2x120}
+      - {series: 'gramme_strict_refusing_partitions{job="gramme",instance="good"}', values: 0x120}
       - {series: 'gramme_store_writable{job="gramme",instance="bad"}', values: 0x120}
       - {series: 'gramme_store_writable{job="gramme",instance="good"}', values: 1x120}
       - {series: 'gramme_disk_low{job="gramme",instance="bad"}', values: 1x120}
@@ -107,6 +109,11 @@ tests:
         exp_alerts:
           - exp_labels: {job: gramme, instance: bad, severity: warning}
             exp_annotations: {summary: "bad sees partitions with fewer than N reachable replicas."}
+      - eval_time: 90m
+        alertname: GrammeStrictPartitionsRefusing
+        exp_alerts:
+          - exp_labels: {job: gramme, instance: bad, severity: critical}
+            exp_annotations: {summary: "bad has partitions that refuse commands on strict keys."}
       - eval_time: 90m
         alertname: GrammeStoreNotWritable
         exp_alerts:
