@@ -109,3 +109,8 @@ if get_option('b_sanitize') == 'none'
     test('staleness', find_program('python3'), args: [files('staleness.py'), '100'], suite: 'model', timeout: 240)
     test('paging', find_program('python3'), args: [files('paging.py'), '60'], suite: 'model', timeout: 240)
 endif
+
+# Strict keys: the rules hold, and each is needed. `make proof` runs more schedules.
+if get_option('b_sanitize') == 'none'
+    test('strict', find_program('python3'), args: files('strict.py'), suite: 'model', timeout: 240)
+endif
