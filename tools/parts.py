@@ -101,7 +101,7 @@ TABLE = [
     # Models.
     Row("model/schedules model/ends model/horizon model/clocks model/types model/floors", "full asan"),
     Row("model/bounded-clock-holds model/bounded-clock-needed model/staleness model/paging model/transfer", "full"),
-    Row("model/strict", "full"),
+    Row("model/strict model/closing", "full"),
     Row("model/schedules", "logic", f"{SCHEDULES} 2000", tap=True),
     Row("asan/model/schedules", "logic", f"{SCHEDULES} 600", build="asan", tap=True),
     Row("model/types", "logic", "test/model/merging.py 2000"),
@@ -113,6 +113,7 @@ TABLE = [
     Row("model/staleness", "logic", "test/model/staleness.py 10000"),
     Row("model/staleness-canaries", "logic", "test/model/staleness.py --canaries 3000"),
     Row("model/strict", "logic", "test/model/strict.py 1500"),
+    Row("model/closing", "logic", "test/model/closing.py 1500"),
     Row("tsan", "logic", "test/proof/threads tsan", "asan e2e node"),
 
     # Compiled tests.

@@ -113,4 +113,5 @@ endif
 # Strict keys: the rules hold, and each is needed. `make proof` runs more schedules.
 if get_option('b_sanitize') == 'none'
     test('strict', find_program('python3'), args: files('strict.py'), suite: 'model', timeout: 240)
+    test('closing', find_program('python3'), args: files('closing.py'), suite: 'model', timeout: 240)
 endif
