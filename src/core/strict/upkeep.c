@@ -166,6 +166,8 @@ void gr_upkeep_on_accept_loss(struct gr_node *node)
 
 void gr_upkeep_on_ballot(struct gr_node *node, uint16_t peer, const struct gr_message *message)
 {
+    if (node->config.spoken < GR_SPOKEN_STRICT) // An empty disk: it could not send its vote yet.
+        return;
     if (message->ballot->kind == GR_BALLOT_ACCEPT_LOSS)
         accept_loss(node);
     else if (message->partition < node->ring->partitions)
