@@ -132,6 +132,59 @@ void sim_disk_load(struct sim_disk *disk, struct gr_node *node)
     gr_arena_deinit(&arena);
 }
 
+// ---- voter rows --------------------------------------------------------------------------------
+
+struct voter {
+    struct gr_arena *arena;
+    uint32_t partition;
+    struct gr_voter_row row;
+    struct gr_bytes key, value; // empty until it is found
+};
+
+static bool on_voter(void *host, struct gr_bytes key, struct gr_bytes value)
+{
+    struct voter *voter = host;
+    uint32_t partition;
+    if (gr_disk_read_voter(key, value, voter->arena, &partition, &voter->row) != GR_OK ||
+        partition != voter->partition)
+        return true;
+    voter->key = key;
+    voter->value = value;
+    return false;
+}
+
+static struct voter find_voter(struct sim_disk *disk, uint32_t partition, struct gr_arena *arena)
+{
+    struct voter voter = {.arena = arena, .partition = partition};
+    sim_disk_walk(disk, gr_disk_range_kind(arena, GR_DISK_VOTER), arena, on_voter, &voter);
+    return voter;
+}
+
+bool sim_disk_read_voter(
+    struct sim_disk *disk, uint32_t partition, struct gr_arena *arena, struct gr_voter_row *ret)
+{
+    struct voter voter = find_voter(disk, partition, arena);
+    if (voter.key.size > 0)
+        *ret = voter.row;
+    return voter.key.size > 0;
+}
+
+bool sim_disk_rot_voter(struct sim_disk *disk, uint32_t partition, uint64_t draw)
+{
+    struct gr_arena arena = {0};
+    struct voter voter = find_voter(disk, partition, &arena);
+    if (voter.key.size > 0) {
+        uint64_t number;
+        ((uint8_t *)voter.value.data)[draw % voter.value.size] ^= (uint8_t)(1U << (draw >> 32) % 8);
+        gr_store_batch_put(disk->batch, voter.key, voter.value);
+        enum gr_err err = gr_store_apply(disk->store, disk->batch, &number);
+        gr_assert(err == GR_OK);
+        gr_store_batch_clear(disk->batch);
+    }
+    gr_arena_deinit(&arena);
+    return voter.key.size > 0;
+}
+
 // ---- staged copies -----------------------------------------------------------------------------
 
 struct clocks {

@@ -18,9 +18,9 @@ bool sim_strikes(struct sim *sim, enum sim_fault fault, uint64_t place, uint64_t
     return hit;
 }
 
-void sim_faults_schedule(struct sim *sim)
+void sim_faults_schedule(struct sim *sim, int64_t until_ms)
 {
-    for (int i = 0; i < sim->plan.action_count; i++) {
+    for (int i = 0; i < sim->plan.action_count && sim->plan.action[i].at_ms < until_ms; i++) {
         const struct sim_action *action = &sim->plan.action[i];
         sim->report->action[action->fault] |= 1u << action->number;
         sim_push(sim, FAULT, -1, action->at_ms * MS)->ticket = (uint64_t)i;

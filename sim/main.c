@@ -18,7 +18,7 @@
 // Every mode that counts ends with a line "N passed, N failed"; --tap prints TAP instead. What a
 // run is made of can be edited: --without and --with classes of fault, --nodes, --clients, --keys,
 // --ops, --until-ms, --no-liveness, --actions. --transactions plays only the transaction scenario
-// of each seed (transactions.h).
+// of each seed (transactions.h). --strict plays the workload of strict keys instead (strict.h).
 #include <stdlib.h>
 #include <string.h>
 
@@ -54,7 +54,7 @@ static int usage(const char *wrong)
         "       gramme-sim --overload [--seed N] [--tap]\n"
         "       gramme-sim --crowd [--seed N] [--members N] [--minutes N] [--tap]\n"
         "EDIT:  --without CLASS,... --with CLASS,... --nodes N --clients N --keys N --ops N\n"
-        "       --until-ms N --no-liveness --transactions --actions CLASS.N,...\n"
+        "       --until-ms N --no-liveness --transactions --strict --actions CLASS.N,...\n"
         "CLASS:",
         wrong);
     for (int fault = 0; fault < SIM_FAULT_COUNT; fault++)
@@ -100,6 +100,7 @@ static bool flag(struct command *command, const char *name)
         {"--overload", &command->overload},
         {"--crowd", &command->crowd},
         {"--transactions", &command->run.edit.transactions},
+        {"--strict", &command->run.edit.strict},
         {"--no-liveness", &command->run.edit.no_liveness},
     };
     for (size_t i = 0; i < GR_COUNT(flags); i++)
@@ -249,7 +250,8 @@ int main(int argc, char **argv)
         .jobs = command.jobs,
         .tap = command.tap,
         .once = command.once,
-        .probes = !command.one && !command.tap && command.count >= CHECKED_SEEDS_MIN,
+        .probes = !command.one && !command.tap && !command.run.edit.strict &&
+                  command.count >= CHECKED_SEEDS_MIN,
         .edit = command.run.edit,
         .known = command.known};
     return sim_play_batch(&batch);

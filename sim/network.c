@@ -39,7 +39,9 @@ static bool is_frequent(enum gr_message_type type)
         [GR_MSG_PAGE] = true,
         [GR_MSG_COUNT] = true,
         [GR_MSG_COUNTED] = true,
-        [GR_MSG_ACKED] = true};
+        [GR_MSG_ACKED] = true,
+        [GR_MSG_BALLOT] = true,
+        [GR_MSG_VOTE] = true};
     return frequent[type];
 }
 
@@ -113,6 +115,8 @@ void sim_network_send(struct sim *sim, int from, const struct gr_effect *effect)
     gr_assert(!writer.bad); // nothing here is too large
     sim->report->messages++;
     sim_progress_sent(sim, from, to, effect->message);
+    if (sim->strict.on)
+        sim_strict_sent(sim, from, to, effect->message);
     if (effect->message->type == GR_MSG_FLOOR)
         sim_typed_spreads_floors(sim, from);
     sim_note(sim, gr_hash64(gr_writer_bytes(&writer), (uint64_t)to));
@@ -229,7 +233,7 @@ void sim_network_link(struct sim *sim, struct sim_event *event)
         return;
     // A host never reports the end of an old connection after the peer has reconnected (link-1).
     bool replaced = host->linked_run[peer] != 0 && host->linked_run[peer] != event->linked_run;
-    if (!event->up && replaced && sim->scenario == SIM_SCENARIO_ROLLING)
+    if (!event->up && replaced && sim_is_rolling(sim))
         return;
     uint64_t run = sim->node[peer].config.run;
     if (host->linked_run[peer] != (event->up ? run : 0))

@@ -96,6 +96,8 @@ static void build_nodes(struct sim *sim)
         host->version = sim->plan.old >> i & 1 ? GR_FRAME_VERSION_MIN : GR_FRAME_VERSION;
         sim->spoken = !sim_plan_has(&sim->plan, SIM_VERSIONS);
         host->config.spoken = sim->spoken ? GR_FRAME_VERSION : GR_FRAME_VERSION_MIN;
+        if (sim->strict.on)
+            sim_strict_configure(sim, &host->config);
     }
 }
 
@@ -117,6 +119,11 @@ static void build(struct sim *sim)
     build_nodes(sim);
     for (int i = 0; i < sim->node_count; i++)
         sim_start(sim, i);
+    if (sim->strict.on) {
+        sim_strict_clients_init(sim);
+        sim_push(sim, RELINK, -1, FIRST_MS * MS);
+        return;
+    }
     if (sim->scenario != SIM_SCENARIO_NONE) {
         sim_transactions_init(sim);
         sim_writers_init(sim);
@@ -126,11 +133,11 @@ static void build(struct sim *sim)
             sim, CLIENT, -1, FIRST_MS * MS + sim_within(&sim->clients.client[c].random, 0, 20000))
             ->node = c;
     sim_push(sim, RELINK, -1, FIRST_MS * MS);
-    sim_faults_schedule(sim);
+    sim_faults_schedule(sim, INT32_MAX);
 }
 
 // At least a majority, and not all of them.
-static unsigned draw_core(const struct sim *sim)
+unsigned sim_draw_core(const struct sim *sim)
 {
     struct gr_random random;
     sim_stream_init(&random, sim->plan.seed, SIM_STREAM_LIVENESS, 0);
@@ -145,7 +152,7 @@ static unsigned draw_core(const struct sim *sim)
 static void liveness(struct sim *sim)
 {
     sim->live = true;
-    sim_heal_core(sim, draw_core(sim));
+    sim_heal_core(sim, sim_draw_core(sim));
     sim_audit_begin_listings(sim);
     sim->must_after = sim->now + (int64_t)SETTLE_MS * MS;
     sim_run_until(sim, sim->must_after + sim->plan.live_ms * MS);
@@ -160,7 +167,7 @@ static bool hints_left(const struct sim *sim)
     return count > 0;
 }
 
-static void quiet(struct sim *sim)
+void sim_quiet(struct sim *sim)
 {
     sim_tell(sim, "all heals");
     sim_heal(sim);
@@ -201,6 +208,7 @@ static void tear_down(struct sim *sim)
         if (sim->node[i].store != 0)
             sim_disk_deinit(&sim->node[i].disk);
     }
+    sim_strict_deinit(&sim->strict);
     sim_clients_deinit(&sim->clients);
     gr_arena_deinit(&sim->oracle.arena);
     gr_arena_deinit(&sim->audit_arena);
@@ -219,6 +227,17 @@ static void tell_plan(const struct sim *sim, struct sim_report *ret)
     ret->live_ms = sim->plan.live_ms;
 }
 
+static void play_phases(struct sim *sim)
+{
+    sim_run_until(sim, sim->plan.until_ms * MS);
+    if (!sim->oracle.failed && sim->plan.live_ms > 0)
+        liveness(sim);
+    if (!sim->oracle.failed)
+        sim_quiet(sim);
+    if (!sim->oracle.failed)
+        sim_audit(sim);
+}
+
 // Adds to the report.
 static void run(const struct sim_options *options, bool transactions, struct sim_report *ret_report)
 {
@@ -228,19 +247,16 @@ static void run(const struct sim_options *options, bool transactions, struct sim
     sim->report = ret_report;
     sim->oracle.sim = sim;
     sim->lost_node = -1;
-    sim_plan_draw(options->seed, &options->edit, &sim->plan);
+    if (options->edit.strict)
+        sim_strict_plan(sim);
+    else
+        sim_plan_draw(options->seed, &options->edit, &sim->plan);
     sim_stream_init(&sim->random, options->seed, SIM_STREAM_AUDIT, 0);
     if (transactions)
         sim_scenario_plan(sim);
     tell_plan(sim, ret_report);
     build(sim);
-    sim_run_until(sim, sim->plan.until_ms * MS);
-    if (!sim->oracle.failed && sim->plan.live_ms > 0)
-        liveness(sim);
-    if (!sim->oracle.failed)
-        quiet(sim);
-    if (!sim->oracle.failed)
-        sim_audit(sim);
+    (sim->strict.on ? sim_strict_run : play_phases)(sim);
     ret_report->failed = sim->oracle.failed;
     memcpy(ret_report->story, sim->oracle.story, sizeof ret_report->story);
     ret_report->virtual_ms += sim->now / MS;
@@ -252,9 +268,9 @@ static void run(const struct sim_options *options, bool transactions, struct sim
 void sim_run(const struct sim_options *options, struct sim_report *ret_report)
 {
     *ret_report = (struct sim_report){.digest = options->seed};
-    if (!options->edit.transactions)
+    if (!options->edit.transactions || options->edit.strict)
         run(options, false, ret_report);
-    if (!ret_report->failed &&
+    if (!ret_report->failed && !options->edit.strict &&
         (options->edit.transactions || options->workload == SIM_WORKLOAD_BOTH))
         run(options, true, ret_report);
 }

@@ -89,9 +89,10 @@ static void draw_cluster(struct sim_plan *plan, const struct sim_edit *edit)
     plan->minutes = gr_random_chance(&random, 200);
     static const int exchanges[] = {GR_MSG_OFFER, GR_MSG_OFFERED, GR_MSG_JOIN, GR_MSG_JOINED};
     if (gr_random_chance(&random, 300))
-        plan->crash_at = gr_random_chance(&random, 600)
-                             ? exchanges[gr_random_below(&random, GR_COUNT(exchanges))]
-                             : 1 + (int)gr_random_below(&random, GR_MSG_TYPE_COUNT - 1);
+        plan->crash_at =
+            gr_random_chance(&random, 600)
+                ? exchanges[gr_random_below(&random, GR_COUNT(exchanges))]
+                : 1 + (int)gr_random_below(&random, GR_MSG_SEEN); // the others are strict
     plan->hasty = !plan->minutes && gr_random_chance(&random, 200);
     uint64_t dice = gr_random_below(&random, 100);
     plan->durability = dice < 60   ? GR_DURABILITY_COMMIT
@@ -333,6 +334,8 @@ void sim_edit_print(const struct sim_edit *edit, char *text, size_t size)
         say(&words, " --no-liveness");
     if (edit->transactions)
         say(&words, " --transactions");
+    if (edit->strict)
+        say(&words, " --strict");
     if (edit->some)
         say_actions(&words, edit);
 }

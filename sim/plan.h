@@ -78,6 +78,7 @@ struct sim_edit {
     int64_t until_ms;               // end of the safety phase
     bool no_liveness;               // straight on to the quiet phase
     bool transactions;              // only the transaction scenario
+    bool strict;                    // the strict workload instead of the others
     bool some;                      // of the actions, only those in `only`:
     uint32_t only[SIM_FAULT_COUNT]; // bits of numbers, per class
 };
@@ -127,6 +128,7 @@ enum sim_stream {
     SIM_STREAM_TRANSACTIONS,
     SIM_STREAM_STALENESS,
     SIM_STREAM_WRITERS,
+    SIM_STREAM_STRICT,
 };
 
 // A number of a stream without a generator's state: the n-th drawn at a place. What happens at one

@@ -17,6 +17,9 @@ void sim_total_add(struct sim_total *total, const struct sim_report *r, int runs
     total->indeterminate += r->indeterminate;
     sim_verdicts_add(&total->verdicts, &r->verdicts);
     total->serialized += r->serialized;
+    total->linearized += r->linearized;
+    total->refusals += r->refusals;
+    total->served += r->served;
     total->alone += r->alone;
     total->virtual_ms += (uint64_t)(r->virtual_ms * runs);
     if (r->nodes >= 0 && r->nodes <= SIM_NODES_MAX)
@@ -83,6 +86,12 @@ void sim_total_print(const struct sim_total *total, int64_t cpu_us)
     sim_verdicts_print(&total->verdicts);
     printf("# %llu histories had to be serializable\n", (unsigned long long)total->serialized);
     printf("# %llu answers of one replica kept their bound\n", (unsigned long long)total->alone);
+    if (total->linearized > 0)
+        printf(
+            "# strict keys: %llu operations were linearizable, %llu refusals were justified, and "
+            "a healed majority took %llu writes\n",
+            (unsigned long long)total->linearized, (unsigned long long)total->refusals,
+            (unsigned long long)total->served);
     printf("# %llu events, %llu messages, %llu writes\n", (unsigned long long)total->events,
         (unsigned long long)total->messages, (unsigned long long)total->writes);
     printf("# %llu runs of %llu seeds: %.2f simulated hours in %.2f CPU minutes, "

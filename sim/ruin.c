@@ -28,6 +28,7 @@ static void replace_disk(struct sim *sim, int n, const struct sim_image *image)
     sim_loss_begin(sim, SIM_EXCUSED_DISK, &loss);
     sim_disk_replace(&sim->node[n].disk, image);
     sim_loss_end(sim, &loss);
+    sim_strict_replaced(sim, n, image != NULL && sim->strict.on);
 }
 
 // False: the disk has no such record.
@@ -56,6 +57,8 @@ static bool ruin_key(struct sim *sim, const struct sim_action *action, int n, in
 
 static bool ruin_record(struct sim *sim, const struct sim_action *action, struct sim_going *going)
 {
+    if (sim->strict.on)
+        return sim_strict_rot(sim, going->node, action);
     int keys = sim->clients.keys;
     for (int i = 0; i < keys; i++) {
         going->key = (int)((action->draw[1] + (uint64_t)i) % (uint64_t)keys);
@@ -101,6 +104,7 @@ bool sim_ruin_begin(struct sim *sim, const struct sim_action *action, struct sim
             shares[action->draw[1] % GR_COUNT(shares)],
             sim->options->canary == GR_CANARY_CLOCK_SALVAGED);
         sim_loss_end(sim, &loss);
+        sim_strict_replaced(sim, n, false);
         host->ruined_rows = UINT64_MAX;
         host->store += 1000;
         for (int key = 0; key < SIM_KEYS_MAX; key++)
@@ -109,6 +113,7 @@ bool sim_ruin_begin(struct sim *sim, const struct sim_action *action, struct sim
         return true;
     }
     case SIM_ROLLBACK:
+        sim_image_deinit(&going->image);
         sim_disk_image(&host->disk, &going->image);
         going->called = host->config.called;
         for (int key = 0; key < SIM_KEYS_MAX; key++)

@@ -37,7 +37,7 @@ struct sim_total {
     uint64_t seeds, failed, known;  // the last are not among the failed ones
     uint64_t checks, checks_failed; // of what must have been reached
     uint64_t runs, events, writes, messages, gets, puts, ok, rejected, indeterminate;
-    uint64_t serialized, alone, virtual_ms;
+    uint64_t serialized, linearized, refusals, served, alone, virtual_ms;
     uint64_t fault[SIM_FAULT_COUNT], fault_runs[SIM_FAULT_COUNT];
     uint64_t nodes[SIM_NODES_MAX + 1]; // runs with so many
     struct gr_probes probes;

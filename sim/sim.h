@@ -9,6 +9,7 @@
 //   clients   what is asked: contexts, stale contexts and none, plain commands
 //   oracle    what is true: every write's causal past, and the promises that follow from it
 //   scenario  a second run of each seed, with commands and transactions (transactions.h)
+//   strict    a workload of its own, whose keys must be linearizable (strict.h)
 //   staleness replication lag and bounded reads
 //   progress  promise 1: what had to succeed
 //   verdicts  how many operations were checked, and how many excused
@@ -241,6 +242,9 @@ struct sim_report {
     uint64_t events, writes, messages, gets, puts, ok, rejected, indeterminate;
     uint64_t alone;      // answers of one replica that were checked against their bound
     uint64_t serialized; // histories of transactions that were checked for a serial order
+    // Strict keys: operations that were checked, refusals that were justified, and writes that a healed
+    // majority had to take.
+    uint64_t linearized, refusals, served;
     uint64_t fault[SIM_FAULT_COUNT];  // injected
     uint32_t action[SIM_FAULT_COUNT]; // bits of the actions that were in the plan
     uint32_t on;                      // bits of the classes that were

@@ -27,7 +27,7 @@ void sim_typed_init(struct sim *sim)
     static const char *const key[SIM_TYPED_KEYS] = {"count", "hash", "set", "mixed"};
     static const uint32_t paces[] = {100, 300, 900}, removes[] = {0, 100, 300};
     struct sim_typed *typed = &sim->typed;
-    typed->on = sim->plan.seed % 2 == 1 && sim->scenario == SIM_SCENARIO_NONE;
+    typed->on = sim->plan.seed % 2 == 1 && sim->scenario == SIM_SCENARIO_NONE && !sim->strict.on;
     sim_stream_init(&typed->random, sim->plan.seed, SIM_STREAM_COUNTS, 0);
     for (int k = 0; k < SIM_TYPED_KEYS; k++)
         typed->key[k] = gr_key_make(gr_bytes_text("typed"), gr_bytes_text(key[k]));

@@ -55,6 +55,8 @@ static void on_write(struct sim *sim, int n, const struct gr_store_write *write)
     if (write->owed != NULL && write->row_count > 0) // damage-1
         sim_loss_begin(sim, SIM_EXCUSED_DISK, &loss);
     sim_typed_writing(sim, write);
+    if (sim->strict.on)
+        sim_strict_writing(sim, n, write);
     if (write->floors.count > 0)
         sim_typed_spreads_floors(sim, n);
     sim_writers_write(sim, write, false);
@@ -81,6 +83,10 @@ static void on_write(struct sim *sim, int n, const struct gr_store_write *write)
 
 static void on_reply(struct sim *sim, int n, const struct gr_result *result)
 {
+    if (result->ticket >= STRICT_TICKET) {
+        sim_strict_result(sim, result);
+        return;
+    }
     if (result->ticket >= WRITER_TICKET) {
         sim_writers_result(sim, result);
         return;
@@ -195,7 +201,7 @@ static void emit(void *host, const struct gr_effect *effect)
             sim_typed_expires(sim, &effect->named->key);
         break;
     case GR_EFFECT_SAW:
-        if (effect->result->merged == NULL)
+        if (effect->result->merged == NULL || effect->ticket >= STRICT_TICKET)
             break;
         sim_progress_saw(sim, &effect->command->request, effect->result);
         if (effect->ticket >= TRANSACTION_TICKET)
@@ -232,6 +238,8 @@ void sim_step(struct sim *sim, int n, struct gr_event *event)
     }
     sim_staleness_check(sim, n);
     sim_progress_step(sim, n);
+    if (sim->strict.on)
+        sim_strict_stepped(sim, n);
     if (event->type == GR_EVENT_READ_DONE)
         sim_progress_read(sim, n);
     struct gr_instant deadline = gr_node_deadline(host->node);
@@ -322,6 +330,7 @@ void sim_crash(struct sim *sim, int n)
     sim_disk_crash(&host->disk, host->disk.synced + kept);
     sim_loss_end(sim, &loss);
     sim_typed_crashed(sim, n);
+    sim_strict_crashed(sim, n);
     for (int c = 0; c < SIM_CLIENTS_MAX; c++) {
         if (host->ticket[c] != 0)
             sim_clients_abandon(&sim->clients, host->ticket[c] - 1);
@@ -353,9 +362,11 @@ void sim_start(struct sim *sim, int n)
     sim_stream_init(&random, sim->plan.seed, SIM_STREAM_NODE, (uint64_t)n << 32 | (host->life + 1));
     uint64_t bits = gr_random_next(&random) & 0xffffffff;
     sim_horizon_start(sim, n, bits);
-    host->config.run = host->life + 1;
+    // An epoch names its coordinator by the run, so two nodes must not share one.
+    host->config.run =
+        sim->strict.on ? (host->life + 1) * SIM_NODES_MAX + (uint64_t)n : host->life + 1;
     host->config.blank = first;
-    bool awaits_links = !first && sim->scenario == SIM_SCENARIO_ROLLING;
+    bool awaits_links = !first && sim_is_rolling(sim);
     host->config.service = awaits_links ? GR_SERVICE_STARTING : GR_SERVICE_READY;
     host->config.seed = gr_random_next(&random);
     host->node = gr_node_new(&host->config);
@@ -364,7 +375,9 @@ void sim_start(struct sim *sim, int n)
     sim_tell(sim, "node %d starts", n);
     sim_clocks_start(sim, n);
     sim_disk_load(&host->disk, host->node);
+    sim_strict_load(sim, n);
     sim_step(sim, n, &(struct gr_event){.type = GR_EVENT_TICK});
+    sim_strict_started(sim, n);
     sim_rings_start(sim, n);
     sim_learn_spoken(sim, n);
     for (int key = 0; key < sim->clients.keys; key++)
@@ -502,7 +515,8 @@ static bool world_event(struct sim *sim, struct sim_event *event)
         sim_clients_act(&sim->clients, event->node);
         sim_typed_act(sim);
         struct gr_random *pace = &sim->clients.client[event->node].random;
-        int64_t pause_us_max = sim->plan.on == 1U << SIM_IMPAIRED ? 200000 : 60000; // impairments-2
+        int64_t pause_us_max =
+            sim->plan.on == 1U << SIM_IMPAIRED || sim->strict.on ? 200000 : 60000; // impairments-2
         sim_push(sim, CLIENT, -1, sim_within(pace, 200, pause_us_max))->node = event->node;
         break;
     case WRITER_TURN:
@@ -513,6 +527,12 @@ static bool world_event(struct sim *sim, struct sim_event *event)
         break;
     case SCENARIO:
         sim_scenario_act(sim);
+        break;
+    case STRICT_TURN:
+        sim_strict_act(sim, event->peer);
+        break;
+    case STRICT_HOST:
+        sim_strict_tend(sim);
         break;
     case FAULT:
         if (!sim->quiet)

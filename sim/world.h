@@ -6,6 +6,7 @@
 
 #include "core/members/time.h"
 #include "sim/sim.h"
+#include "sim/strict.h"
 #include "sim/transactions.h"
 #include "sim/typed.h"
 #include "sim/writers.h"
@@ -55,6 +56,7 @@ bool sim_disk_make_key_old(struct sim_disk *disk, const struct gr_key *key);
 // none.
 bool sim_disk_lose(struct sim_disk *disk, const struct gr_key *key, uint64_t draw);
 bool sim_disk_rot(struct sim_disk *disk, const struct gr_key *key, uint64_t draw);
+bool sim_disk_rot_voter(struct sim_disk *disk, uint32_t partition, uint64_t draw);
 // True if the expiry index has a row of the key in or before that minute.
 bool sim_disk_indexes(struct sim_disk *disk, const struct gr_key *key, struct gr_wall by);
 // True if the clock that would be there after a power cut covers the dot.
@@ -95,6 +97,9 @@ void sim_disk_walk(struct sim_disk *disk, struct gr_disk_range range, struct gr_
 // Like sim_disk_read, but a staged copy is not found (staged_copy-2).
 enum gr_err sim_disk_read_visible(struct sim_disk *disk, uint32_t partition,
     const struct gr_key *key, struct gr_arena *arena, struct gr_record *ret);
+// False: the partition has no voter row that can be read, and *ret is unchanged.
+bool sim_disk_read_voter(
+    struct sim_disk *disk, uint32_t partition, struct gr_arena *arena, struct gr_voter_row *ret);
 // Tells a new node what the store holds.
 void sim_disk_load(struct sim_disk *disk, struct gr_node *node);
 
@@ -123,6 +128,8 @@ enum sim_event_kind {
     TRANSACT,    // the turn of transaction client `peer`
     WRITER_TURN, // that of client `peer` of writers.c
     SCENARIO,    // a drain or split of the transaction scenario continues
+    STRICT_TURN, // strict operation `peer` continues; -1: new ones begin
+    STRICT_HOST, // the hosts of the strict workload look at their nodes
 };
 
 struct sim_event {
@@ -252,6 +259,7 @@ struct sim {
     enum sim_scenario scenario;
     struct sim_transactions transactions;
     struct sim_writers writers;
+    struct sim_strict strict;
     int64_t latest_ms;   // the highest time that any node has had
     struct gr_ring ring; // the latest; borrowed from `rings`
     struct sim_ring rings[SIM_RINGS_MAX];
@@ -303,6 +311,17 @@ struct sim {
 #define TYPED_TICKET       (AUDIT_TICKET << 1)
 #define TRANSACTION_TICKET (AUDIT_TICKET << 2)
 #define WRITER_TICKET      (AUDIT_TICKET << 3)
+#define STRICT_TICKET      (AUDIT_TICKET << 4)
+
+// Nodes restart in turn, and their links behave like real ones.
+static inline bool sim_is_rolling(const struct sim *sim)
+{
+    return sim->scenario == SIM_SCENARIO_ROLLING || sim->strict.is_gentle;
+}
+
+// phases.c
+unsigned sim_draw_core(const struct sim *sim); // the nodes that are healed first, a bit each
+void sim_quiet(struct sim *sim);
 
 // copies.c
 // What all disks together have of a key, less what a flush watermark covers.
@@ -387,7 +406,8 @@ bool sim_has_all_reports(const struct sim *sim, int node);
 void sim_audit_rings(struct sim *sim);
 
 // faults.c
-void sim_faults_schedule(struct sim *sim);
+// Schedules the actions of the plan that begin before that time, counted from now.
+void sim_faults_schedule(struct sim *sim, int64_t until_ms);
 void sim_fault_begin(struct sim *sim, int action);
 void sim_fault_end(struct sim *sim, int action);
 // True if a fault of this class strikes the n-th thing at that place.

@@ -82,10 +82,13 @@ TABLE = [
     Row("sim/random/1-1000", "logic", f"{SIMULATOR} --seeds 1000"),
     *(Row(f"sim/random/{first}-{first + 499}", "logic", f"{SIMULATOR} --once --first {first} --seeds 500")
       for first in range(1001, 10_000, 500)),
+    Row("sim/strict/thousand-seeds", "full", f"{SIMULATOR} --strict --once --seeds 1000", build="release"),
+    *(Row(f"sim/strict/{first}-{first + 1999}", "logic", f"{SIMULATOR} --strict --once --first {first} --seeds 2000")
+      for first in range(1, 20_000, 2000)),
     Row("sim/crowd", "logic", f"{SIMULATOR} --crowd --minutes 132"),
     Row("sim/lag-traffic", "logic", "{build}/test/unit/lag_traffic_test 500 1024", tap=True),
     Row("asan/sim/random", "logic", f"{SIMULATOR} --seeds 160", build="asan"),
-    Row("sim/random", "short full asan"),
+    Row("sim/random sim/strict", "short full asan"),
     Row("mutations/detectors", "full"),
     Row("sim/crowd", "full asan"),
     Row("sim/canaries sim/rare-probes sim/overload sim/minimise sim/oracles sim/known-failures", "full"),
