@@ -201,6 +201,11 @@ static enum gr_err go_on_polling(struct gr_node *node, struct gr_term *term)
         return GR_OK;
     if (!may_win(node, term))
         return GR_ERR_STRICT_QUORUM;
+    if (!is_fit && !term->asks_all && gr_restart_are_lost(node, term, poll.settled)) {
+        term->asks_all = true; // This node may not have heard that a former owner has a replica.
+        gr_term_wake(node, term, 0);
+        return GR_OK;
+    }
     enum gr_err err = is_fit ? GR_OK : check_replica(node, term, poll.settled);
     if (err != GR_OK)
         return err;
