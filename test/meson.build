@@ -32,7 +32,8 @@ if not get_option('fuzz')
 trio_dep = declare_dependency(
     link_with: static_library(
         'trio',
-        files('../sim/disk.c', '../sim/disk_load.c', 'trio.c', 'trio_slow.c', 'trio_steps.c'),
+        files('../sim/disk.c', '../sim/disk_load.c', 'trio.c', 'trio_clients.c', 'trio_slow.c',
+              'trio_steps.c'),
         include_directories: [inc, inc_top],
         build_by_default: false,
     ),

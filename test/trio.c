@@ -1,72 +1,25 @@
 // Nodes in one process; see trio.h. They use real sessions, frames and rows on simulated disks.
-#include "test/trio.h"
+#include "test/trio_inside.h"
 
 #include <stdio.h>
 #include <string.h>
 
-#include "base/list.h"
-#include "redis/redis.h"
-#include "sim/world.h"
-#include "test/script_stub.h"
-#include "test/short_reply.h"
 #include "test/trio_slow.h"
 #include "wire/disk/disk.h"
 #include "wire/peer/frame.h"
 
-enum { PARTITIONS = 4, MEND_MS = 90000, RINGS_MAX = 4 };
+enum { PARTITIONS = 4, MEND_MS = 90000 };
 
-struct client {
-    struct gr_redis *session; // its id is its index plus 1
-    struct gr_instant timer;  // 0: not set
-};
+struct trio_state trio;
 
-struct host {
-    struct gr_node *node;
-    struct gr_node_config config;
-    struct gr_redis_shared shared;
-    struct sim_disk disk;
-    struct gr_instant slow_until; // scrub pages are delayed
-    bool delays;                  // so are messages to it
-    bool uninformed;              // reports of holders do not reach it
-    bool up[GR_MEMBERS_MAX];      // its links
-    bool mutes[GR_MEMBERS_MAX];   // what it sends there is lost
-    int64_t skew_ms;
-    const struct gr_patterns *patterns; // or NULL
-};
-
-// An event that waits for its step.
-struct waiting {
-    struct gr_list_node link;
-    struct gr_arena arena;
-    struct gr_event event;
-    int node;
-    struct gr_instant at; // in trio.delayed: when it is stepped
-};
-
-static struct {
-    struct host *host;
-    uint16_t nodes;
-    trio_watcher *watcher;
-    struct client client[TRIO_CLIENTS];
-    struct gr_ring ring, later_ring[RINGS_MAX];
-    int later_rings;
-    uint32_t agreed[GR_AGREED_KEYS];
-    struct gr_list queue, delayed;
-    struct gr_instant now;
-    struct gr_arena arena; // of what was handed out
-    bool holds_syncs, drops[GR_MSG_TYPE_COUNT];
-    uint64_t number; // of the latest actor
-    uint64_t sent[GR_MSG_TYPE_COUNT], expiry_changes;
-} trio;
-
-static struct gr_wall wall(void *host)
+struct gr_wall trio_wall(void *host)
 {
     return (struct gr_wall){1700000000000 + trio.now.ns / 1000000 + ((struct host *)host)->skew_ms};
 }
 
 // ---- events and effects ------------------------------------------------------------------------
 
-static struct waiting *push(int node, struct gr_event event)
+struct waiting *trio_push(int node, struct gr_event event)
 {
     struct waiting *waiting = gr_hook_memory(NULL, sizeof *waiting);
     *waiting = (struct waiting){.event = event, .node = node};
@@ -107,7 +60,7 @@ static int64_t delayed_until(void)
 static void carry(int from, int to, const struct gr_message *message)
 {
     struct waiting *next =
-        push(to, (struct gr_event){.type = GR_EVENT_MESSAGE, .peer = (uint16_t)from});
+        trio_push(to, (struct gr_event){.type = GR_EVENT_MESSAGE, .peer = (uint16_t)from});
     struct gr_message *came = gr_arena_new(&next->arena, struct gr_message);
     struct gr_writer frame;
     struct gr_bytes body;
@@ -137,7 +90,7 @@ static void report(int from, const struct gr_holds *holds)
     for (int n = 0; n < trio.nodes; n++) {
         if (n == from || trio.host[n].uninformed)
             continue;
-        struct waiting *next = push(n,
+        struct waiting *next = trio_push(n,
             (struct gr_event){
                 .type = GR_EVENT_HOLDS, .peer = (uint16_t)from, .run = trio.host[from].config.run});
         struct gr_holds *copy = gr_arena_new(&next->arena, struct gr_holds);
@@ -160,17 +113,20 @@ static void emit(void *arg, const struct gr_effect *effect)
         sim_disk_write(&host->disk, effect->write, host->config.actor);
         sim_disk_synced(&host->disk, effect->write->number);
         trio.expiry_changes += effect->write->due_add_count + effect->write->due_remove_count;
-        next = push(n, (struct gr_event){.type = GR_EVENT_SYNCED, .number = effect->write->number});
+        next = trio_push(
+            n, (struct gr_event){.type = GR_EVENT_SYNCED, .number = effect->write->number});
         if (trio.holds_syncs)
             delay(next);
         else
             delay_until(next, trio.now.ns + trio_slow_store_ns(n, true));
     } else if (effect->type == GR_EFFECT_READ) {
-        next = push(n, (struct gr_event){.type = GR_EVENT_READ_DONE, .ticket = effect->ticket});
+        next =
+            trio_push(n, (struct gr_event){.type = GR_EVENT_READ_DONE, .ticket = effect->ticket});
         sim_disk_answer(&host->disk, effect, &next->arena, &next->event);
         delay_until(next, trio.now.ns + trio_slow_store_ns(n, false));
     } else if (effect->type == GR_EFFECT_SCAN) {
-        next = push(n, (struct gr_event){.type = GR_EVENT_SCAN_DONE, .ticket = effect->ticket});
+        next =
+            trio_push(n, (struct gr_event){.type = GR_EVENT_SCAN_DONE, .ticket = effect->ticket});
         sim_disk_scan(&host->disk, trio.ring.partitions, effect, &next->arena, &next->event);
         if (effect->lenient ? trio.now.ns < host->slow_until.ns : trio.holds_syncs)
             delay(next);
@@ -184,7 +140,7 @@ static void emit(void *arg, const struct gr_effect *effect)
         gr_redis_acked(session_of(effect->ticket), effect->ticket, effect->acks, effect->durable);
     }
     for (int i = 1; i < trio.nodes && effect->type == GR_EFFECT_WORD; i++) {
-        next = push(
+        next = trio_push(
             (n + i) % trio.nodes, (struct gr_event){.type = GR_EVENT_WORD, .peer = (uint16_t)n});
         next->event.word =
             memcpy(gr_arena_new(&next->arena, struct gr_word), effect->word, sizeof *effect->word);
@@ -202,7 +158,7 @@ static void settle(void)
         gr_list_remove(&trio.queue, &next->link);
         struct gr_sink sink = {emit, &trio.host[next->node]};
         next->event.now = trio.now;
-        next->event.wall = wall(&trio.host[next->node]);
+        next->event.wall = trio_wall(&trio.host[next->node]);
         if (next->event.type != GR_EVENT_MESSAGE || trio.host[next->node].up[next->event.peer])
             gr_node_step(trio.host[next->node].node, &next->event, &sink);
         gr_arena_deinit(&next->arena);
@@ -217,7 +173,7 @@ static void advance_to(int64_t ns)
         gr_list_append(&trio.queue, gr_list_take(&trio.delayed));
     for (int n = 0; n < trio.nodes; n++)
         if (trio_slow_runs_ns(n, ns) == ns)
-            push(n, (struct gr_event){.type = GR_EVENT_TICK});
+            trio_push(n, (struct gr_event){.type = GR_EVENT_TICK});
     for (struct client *client = trio.client; client < trio.client + TRIO_CLIENTS; client++) {
         if (client->session != NULL && client->timer.ns > 0 && client->timer.ns <= trio.now.ns) {
             client->timer.ns = 0;
@@ -259,10 +215,10 @@ void trio_link(int a, int b, bool up)
     for (int i = 0; i < 2; i++) {
         int self = i == 0 ? a : b, peer = a + b - self;
         if (trio.host[self].up[peer] != up)
-            push(self, (struct gr_event){.type = GR_EVENT_LINK,
-                           .peer = (uint16_t)peer,
-                           .up = up,
-                           .run = trio.host[peer].config.run});
+            trio_push(self, (struct gr_event){.type = GR_EVENT_LINK,
+                                .peer = (uint16_t)peer,
+                                .up = up,
+                                .run = trio.host[peer].config.run});
         trio.host[self].up[peer] = up;
     }
     settle();
@@ -373,7 +329,7 @@ void trio_pattern(const char *glob, uint64_t version, uint64_t horizon, const ch
     *all = gr_patterns_copy(&trio.arena, &(struct gr_patterns){&entry, 1});
     for (; *known_to != 0; known_to++) {
         trio.host[*known_to - 'A'].patterns = all;
-        push(*known_to - 'A', (struct gr_event){.type = GR_EVENT_PATTERNS, .patterns = all});
+        trio_push(*known_to - 'A', (struct gr_event){.type = GR_EVENT_PATTERNS, .patterns = all});
     }
     settle();
 }
@@ -395,7 +351,7 @@ void trio_hold_syncs(bool holds)
 
 void trio_event(int node, struct gr_event event)
 {
-    push(node, event);
+    trio_push(node, event);
     settle();
 }
 
@@ -404,15 +360,16 @@ void trio_set(enum gr_agreed_key key, uint32_t value)
     trio.agreed[key] = value;
     for (int n = 0; n < trio.nodes; n++) {
         const struct gr_node_config *config = &trio.host[n].config;
-        push(n, (struct gr_event){.type = GR_EVENT_AGREED,
-                    .r = config->r,
-                    .w = config->w,
-                    .pr = (uint8_t)trio.agreed[GR_AGREED_PR],
-                    .pw = (uint8_t)trio.agreed[GR_AGREED_PW],
-                    .is_available = trio.agreed[GR_AGREED_CONDITIONAL] == GR_CONDITIONAL_AVAILABLE,
-                    .durability = config->durability,
-                    .value_max = config->value_max,
-                    .siblings_max = config->siblings_max});
+        trio_push(
+            n, (struct gr_event){.type = GR_EVENT_AGREED,
+                   .r = config->r,
+                   .w = config->w,
+                   .pr = (uint8_t)trio.agreed[GR_AGREED_PR],
+                   .pw = (uint8_t)trio.agreed[GR_AGREED_PW],
+                   .is_available = trio.agreed[GR_AGREED_CONDITIONAL] == GR_CONDITIONAL_AVAILABLE,
+                   .durability = config->durability,
+                   .value_max = config->value_max,
+                   .siblings_max = config->siblings_max});
     }
     settle();
 }
@@ -428,7 +385,7 @@ void trio_ring(const char *owners, const char *known_to)
         owner[i] = (uint16_t)(owners[i / count % lists * (count + 1) + i % count] - 'A');
     gr_ring_follow(ring, before, before->member, TRIO, (uint8_t)count, owner);
     for (; *known_to != 0; known_to++)
-        push(*known_to - 'A', (struct gr_event){.type = GR_EVENT_RING, .ring = ring});
+        trio_push(*known_to - 'A', (struct gr_event){.type = GR_EVENT_RING, .ring = ring});
     settle();
 }
 
@@ -450,7 +407,7 @@ void trio_horizon(void)
         struct gr_node_config *config = &trio.host[n].config;
         config->called = called;
         config->actor.run = trio.number << 32;
-        push(n,
+        trio_push(n,
             (struct gr_event){.type = GR_EVENT_CALLED, .number = called, .actor = config->actor});
     }
     trio_mend();
@@ -458,130 +415,7 @@ void trio_horizon(void)
         gr_clock_horizon(gr_node_clock(trio.host[A].node, 0)) == called, "the horizon rises");
 }
 
-// ---- clients -----------------------------------------------------------------------------------
-
-static void submit(void *host, struct gr_redis *session, const struct gr_request *request)
-{
-    struct waiting *next =
-        push((int)((struct host *)host - trio.host), (struct gr_event){.type = GR_EVENT_REQUEST});
-    struct gr_request *copy = gr_arena_new(&next->arena, struct gr_request);
-    *copy = gr_request_copy(&next->arena, request);
-    copy->ticket |= gr_redis_id(session) << 32;
-    next->event.request = copy;
-}
-
-static uint32_t agreed(void *host, enum gr_agreed_key key)
-{
-    (void)host;
-    if (key == GR_AGREED_VALUE_MAX)
-        return GR_VALUE_BYTES_MAX;
-    return key == GR_AGREED_DATABASES ? GR_DATABASES_DEFAULT : trio.agreed[key];
-}
-
-static void set_timer(void *host, struct gr_redis *session, struct gr_span span)
-{
-    (void)host;
-    trio.client[gr_redis_id(session) - 1].timer.ns = span.ns == 0 ? 0 : trio.now.ns + span.ns;
-}
-
-static const struct gr_node *node_of(void *host)
-{
-    return ((struct host *)host)->node;
-}
-
-static bool ready(void *host)
-{
-    return host != NULL;
-}
-
-static struct gr_instant instant(void *host)
-{
-    (void)host;
-    return trio.now;
-}
-
-static const struct gr_ring *ring(void *host)
-{
-    (void)host;
-    return &trio.ring;
-}
-
-static const struct gr_token_key *token_key(void *host)
-{
-    static const struct gr_token_key key = {.secret = "of a trio"};
-    (void)host;
-    return &key;
-}
-
-void trio_begin(int node, const char *command)
-{
-    gr_redis_input(trio.client[node].session, gr_bytes_text(command));
-    gr_redis_input(trio.client[node].session, gr_bytes_text("\r\n"));
-}
-
-// The reply is followed by a zero byte.
-static struct gr_bytes await_reply(struct gr_redis *session)
-{
-    struct gr_writer *output = gr_redis_output(session);
-    do
-        trio_pass(1);
-    while (output->size == 0);
-    gr_write_u8(output, 0);
-    struct gr_bytes reply = gr_arena_copy(&trio.arena, gr_writer_bytes(output));
-    gr_writer_consume(output, output->size);
-    gr_redis_flushed(session);
-    return gr_bytes(reply.data, reply.size - 1);
-}
-
-const char *trio_replies(int client, int count)
-{
-    struct gr_writer text;
-    gr_writer_init(&text, 1 << 20);
-    for (const char *at = ""; count-- > 0; gr_write_u8(&text, count > 0 ? ' ' : 0))
-        at = shorten(
-            *at != 0 ? at : (const char *)await_reply(trio.client[client].session).data, &text);
-    const char *replies = (const char *)gr_arena_copy(&trio.arena, gr_writer_bytes(&text)).data;
-    gr_writer_deinit(&text);
-    return replies;
-}
-
-struct gr_bytes trio_ask_raw(int node, const struct gr_bytes *word, size_t count)
-{
-    struct gr_writer command;
-    struct gr_resp resp = {&command, false};
-    gr_writer_init(&command, 1 << 26);
-    gr_resp_array(&resp, count);
-    for (size_t i = 0; i < count; i++)
-        gr_resp_bulk(&resp, word[i]);
-    gr_redis_input(trio.client[node].session, gr_writer_bytes(&command));
-    gr_writer_deinit(&command);
-    return await_reply(trio.client[node].session);
-}
-
-static void set_props(
-    const char *bucket, struct gr_props props, const char *name, const char *value)
-{
-    struct gr_writer fact;
-    gr_assert(gr_prop_read(&props, gr_prop_find(gr_bytes_text(name)), gr_bytes_text(value), TRIO) ==
-              NULL);
-    gr_writer_init(&fact, GR_BUCKET_FACT_BYTES);
-    gr_bucket_encode(&fact, gr_bytes_text(bucket), &props);
-    for (int n = 0; n < trio.nodes; n++)
-        gr_buckets_take(&trio.host[n].shared.buckets, gr_bucket_id(gr_bytes_text(bucket)),
-            gr_writer_bytes(&fact));
-    gr_writer_deinit(&fact);
-}
-
-void trio_props(const char *bucket, const char *name, const char *value)
-{
-    set_props(bucket, (struct gr_props){0}, name, value);
-}
-
-void trio_add_prop(const char *bucket, const char *name, const char *value)
-{
-    set_props(
-        bucket, *gr_buckets_find(&trio.host[A].shared.buckets, gr_bytes_text(bucket)), name, value);
-}
+// ---- what tests can look at ------------------------------------------------------------------------
 
 const struct gr_node *trio_node(int node)
 {
@@ -629,25 +463,6 @@ int64_t trio_ms(void)
 
 // ---- stories -----------------------------------------------------------------------------------
 
-static void open_session(int client)
-{
-    struct host *host = &trio.host[client % TRIO];
-    struct gr_redis_host face = {.host = host,
-        .shared = &host->shared,
-        .agreed = agreed,
-        .scripts = &stub_scripts,
-        .submit = submit,
-        .wall = wall,
-        .ready = ready,
-        .timer = set_timer,
-        .node = node_of,
-        .now = instant,
-        .ring = ring,
-        .token_key = token_key};
-    trio.client[client].session = gr_redis_new(
-        &face, &(struct gr_redis_config){.id = (uint64_t)client + 1, .address = "", .local = ""});
-}
-
 void trio_open(struct gr_ring first_ring, struct gr_node_config config, trio_watcher *watcher)
 {
     gr_assert(first_ring.member_count >= TRIO);
@@ -669,7 +484,7 @@ void trio_open(struct gr_ring first_ring, struct gr_node_config config, trio_wat
         start(host);
     }
     for (int client = 0; client < TRIO_CLIENTS; client++)
-        open_session(client);
+        trio_open_session(client);
     trio_heal();
 }
 
@@ -720,14 +535,6 @@ void trio_anew_with_partitions(uint32_t partitions, uint8_t owners)
 void trio_anew_with(uint8_t owners)
 {
     trio_anew_with_partitions(PARTITIONS, owners);
-}
-
-void trio_reconnect(int node)
-{
-    gr_redis_free(trio.client[node].session);
-    trio.client[node].session = NULL;
-    trio_pass(1);
-    open_session(node);
 }
 
 void trio_open_story(uint8_t quorum, enum gr_canary canary)
