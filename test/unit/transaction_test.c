@@ -178,6 +178,28 @@ static void increment_behind_a_lock(void)
     trio_check(strcmp(trio_ask(B, "GR.INCR k BY 5 ID %s", token), "5") == 0, "a retry counts");
 }
 
+// Adds a write to the transaction of trio_hold_lock.
+static void write_under_lock(const char *key)
+{
+    struct gr_request request = {.op = GR_OP_UPDATE,
+        .verb = GR_VERB_SET,
+        .key = gr_key_make(gr_bytes_text(GR_BUCKET_FIRST), gr_bytes_text(key)),
+        .value = gr_bytes_text("1"),
+        .transaction = {.number = 1000, .age = UINT64_MAX, .time = {trio_ms()}}};
+    trio_event(C, (struct gr_event){.type = GR_EVENT_REQUEST, .request = &request});
+    trio_pass(1);
+}
+
+static void survives_a_change_of_w(void)
+{
+    trio_hold_lock("a", true);
+    write_under_lock("a");
+    trio_set(GR_AGREED_W, TRIO);
+    write_under_lock("b");
+    trio_hold_lock("a", false);
+    trio_expect(A, "EXISTS a b", "0");
+}
+
 int main(void)
 {
     static const struct trio_story stories[] = {
@@ -193,6 +215,7 @@ int main(void)
         {"a removal is repeated", repeated_removals, 2, {GR_CANARY_REMOVAL_UNREPEATED}},
         {"a repeated removal keeps the TTL", repeated_removal_keeps_the_ttl, 1,
             {GR_CANARY_TTL_DELETED}},
+        {"a change of W commits nothing", survives_a_change_of_w, 2, {GR_CANARY_NONE}},
         {"a large commit yields", large_commit_yields, 2, {GR_CANARY_NONE}},
     };
     return trio_tell(stories, GR_COUNT(stories));

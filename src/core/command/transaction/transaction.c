@@ -505,8 +505,8 @@ static bool is_barrier(
 {
     if (request->op == GR_OP_GET)
         return request->for_context;
-    bool own = request->w != tx->w || request->pw > node->config.pw || request->dw != 0 ||
-               request->timeout.ns > 0;
+    bool own = (request->w != tx->w && request->w != node->config.w) ||
+               request->pw > node->config.pw || request->dw != 0 || request->timeout.ns > 0;
     if (request->op != GR_OP_UPDATE ||
         (own && !(request->inherited && GR_RULE(node, BUCKET_SPLITS))))
         return true;
