@@ -485,6 +485,9 @@
     X(STRICT_FOUNDED_BY_FEW, "strict-founded-by-few", "unit/strict_faults", "a state is created without the promises of all members") \
     X(STRICT_CLOSED_WRITTEN, "strict-closed-written", "unit/strict", "a closed key takes ordinary writes") \
     X(STRICT_CLOSED_BY_ONE, "strict-closed-by-one", "unit/strict", "a pattern becomes strict before all members have closed it") \
+    X(STRICT_ID_OUTDATED, "strict-id-outdated", "unit/strict_faults", "new voters are named by promises of an earlier ring") \
+    X(STRICT_ACTOR_FORGOTTEN, "strict-actor-forgotten", "unit/strict", "the cutoff ignores the earlier actors of a node") \
+    X(STRICT_FLOOR_KEPT, "strict-floor-kept", "unit/strict", "keys become strict although their owners lack a watermark") \
     X(STRICT_UNANNOUNCED, "strict-unannounced", "unit/strict_faults", "a candidate does not wait for the coordinator") \
     X(STRICT_DUEL, "strict-duel", "unit/strict_faults", "a candidate deposes a coordinator that another voter reaches") \
     X(STRICT_DOUBT_IGNORED, "strict-doubt-ignored", "unit/strict_faults", "a coordinator proposes after a pause without a confirmation") \

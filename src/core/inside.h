@@ -130,6 +130,7 @@ enum gr_timer_kind {
 struct gr_horizon {
     uint32_t locks;  // that were granted under an earlier actor (locks-3)
     uint64_t first;  // the least number that this run has signed with
+    uint64_t last;   // the highest number of its earlier actors
     uint64_t called; // it signs with none numbered up to this,
     uint64_t closed; // and takes in no write of one up to this, to keep it for others
     struct gr_instant called_at;

@@ -291,6 +291,29 @@ static void follows_the_ring(void)
     trio_expect(C, "INCR k", "2");
 }
 
+// term-7. A's term has a promise of B's first disk.
+static void readmits_a_node(void)
+{
+    trio_anew_with(2);
+    begin();
+    trio_restart(A);
+    trio_mend();
+    trio_drop(GR_MSG_BALLOT, true);
+    trio_ring("AC", "ABC");
+    trio_begin(A, "INCR k");
+    trio_pass(1);
+    trio_drop(GR_MSG_BALLOT, false);
+    trio_expect(A, "", "2");
+    trio_mend();
+    trio_drop(GR_MSG_BALLOT, true);
+    trio_replace_disk(B);
+    trio_drop(GR_MSG_BALLOT, false);
+    trio_ring("AB", "ABC");
+    trio_expect(A, "INCR k", "3");
+    trio_mend();
+    trio_expect(B, "INCR k", "4");
+}
+
 // restart-2.
 static void founds_with_all_members(void)
 {
@@ -375,6 +398,7 @@ int main(void)
         {"a rolling restart causes no error", restarts_without_an_error, 2, {GR_CANARY_NONE}},
         {"the voters follow the ring", follows_the_ring, 1,
             {GR_CANARY_STRICT_VOTERS_JUMP, GR_CANARY_STRICT_VOTER_LEAVES}},
+        {"a node returns with a new disk", readmits_a_node, 2, {GR_CANARY_STRICT_ID_OUTDATED}},
         {"the first state needs all members", founds_with_all_members, 2,
             {GR_CANARY_STRICT_FOUNDED_BY_FEW}},
         {"the operator restarts a partition", restarts_when_asked, 2,

@@ -210,6 +210,31 @@ static void closes_keys(void)
     trio_check(trio_ask(B, "FLUSHDB")[0] == '-', "nodes that have closed keys refuse the flush");
 }
 
+// closing-1. The write of such an actor may still be in flight.
+static void covers_earlier_actors(void)
+{
+    enum { HIGH = 1000000, LOW = 1000 };
+    for (uint64_t number = HIGH; number >= LOW; number /= HIGH / LOW) {
+        struct gr_actor actor = {trio_config(B)->actor.store, number << 32};
+        trio_event(B, (struct gr_event){.type = GR_EVENT_CALLED, .actor = actor});
+    }
+    trio_pattern("*", GR_PATTERN_CLOSED, 0, "ABC");
+    trio_pass(TTL_MS);
+    trio_check(gr_node_closing(trio_node(A)).cutoff == HIGH, "the cutoff covers both actors");
+}
+
+// closing-4.
+static void collects_watermarks(void)
+{
+    trio_anew_with(2);
+    trio_expect(A, "SET k 1", "OK");
+    trio_drop(GR_MSG_FLOOR, true);
+    trio_check(trio_ask(C, "FLUSHDB")[0] == '-', "the flush reaches no owner");
+    trio_strict("*");
+    trio_drop(GR_MSG_FLOOR, false);
+    trio_expect(A, "GET k", "nil");
+}
+
 // term-4.
 static void needs_the_horizon(void)
 {
@@ -281,6 +306,10 @@ int main(void)
         {"closed keys take no writes", closes_keys, 2,
             {GR_CANARY_STRICT_CLOSED_WRITTEN, GR_CANARY_STRICT_CLOSED_BY_ONE,
                 GR_CANARY_STRICT_FLUSH_LATE}},
+        {"the cutoff covers earlier actors", covers_earlier_actors, 2,
+            {GR_CANARY_STRICT_ACTOR_FORGOTTEN}},
+        {"owners receive all watermarks first", collects_watermarks, 2,
+            {GR_CANARY_STRICT_FLOOR_KEPT}},
         {"a coordinator needs the horizon", needs_the_horizon, 2,
             {GR_CANARY_STRICT_HORIZON_IGNORED}},
         {"full disks refuse only new data", respects_the_disk_reserve, 2, {GR_CANARY_NONE}},

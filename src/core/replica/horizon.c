@@ -298,6 +298,7 @@ void gr_horizon_on_called(struct gr_node *node, uint64_t number, struct gr_actor
     node->horizon.called = number;
     if (gr_actor_compare(actor, node->config.actor) != 0)
         node->horizon.locks = node->stats.locks;
+    node->horizon.last = GR_MAX(node->horizon.last, gr_actor_number(node->config.actor));
     node->config.actor = actor;
     node->horizon.first = GR_MIN(node->horizon.first, gr_actor_number(actor)); // horizon-7
     gr_dots_forget(node);

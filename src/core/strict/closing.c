@@ -3,11 +3,13 @@
 // While a pattern is closed, no member assigns a dot to a write of its keys. A pruning round (replica/horizon.c)
 // then retires every actor that can have written them. The host changes the versions of the patterns.
 //
-//   closing-1  A member that has saved a closed pattern reports a cutoff. It is the highest number of its own
-//       actor and of those in its clocks and hints, which includes the actors of horizon-7.
+//   closing-1  A member that has saved a closed pattern reports a cutoff. It is the highest number of the actors
+//       of this incarnation and of those in its clocks and hints. A later actor can have a lower one (horizon-7).
 //   closing-2  It reports the cutoff only when each partition that it owns has a state (restart-2).
 //   closing-3  The patterns may become strict when all members have reported on the same patterns, and are complete
 //       up to the highest cutoff (horizon-5).
+//   closing-4  Before it reports, a member sends the flush watermarks of the partitions that it does not own to their
+//       owners. It would otherwise pass them on when the keys are strict (floors-2).
 //
 // Owns: node->patterns.
 #include "core/strict/term.h"
@@ -24,9 +26,26 @@ static uint64_t newest_in(const struct gr_clock *clock, uint64_t newest)
 static uint64_t find_cutoff(const struct gr_node *node)
 {
     uint64_t cutoff = GR_MAX(gr_actor_number(node->config.actor), 1U);
+    if (GR_RULE(node, STRICT_ACTOR_FORGOTTEN))
+        cutoff = GR_MAX(cutoff, node->horizon.last);
     for (uint32_t p = 0; p < node->ring->partitions; p++)
         cutoff = newest_in(&node->partition[p].tray, newest_in(&node->partition[p].clock, cutoff));
     return cutoff;
+}
+
+// closing-4. The ballot only carries the watermarks.
+static void send_floors(struct gr_node *node)
+{
+    for (uint32_t p = 0; p < node->ring->partitions && GR_RULE(node, STRICT_FLOOR_KEPT); p++) {
+        if (node->partition[p].floors.count == 0 || gr_holder_owns(node, p))
+            continue;
+        for (uint8_t i = 0; i < node->ring->n; i++)
+            (void)gr_node_send(node, gr_ring_owners(node->ring, p)[i],
+                &(struct gr_message){.type = GR_MSG_BALLOT,
+                    .partition = p,
+                    .ballot = &(struct gr_ballot){.kind = GR_BALLOT_CONFIRM},
+                    .floors = node->partition[p].floors});
+    }
 }
 
 // closing-2.
@@ -49,6 +68,8 @@ void gr_closing_look(struct gr_node *node)
     uint64_t cutoff = strict->cutoff != 0 && has_states(node) ? strict->cutoff : 0;
     if (digest == node->horizon.patterns && cutoff == node->horizon.cutoff)
         return;
+    if (cutoff != 0)
+        send_floors(node);
     node->horizon.patterns = digest;
     node->horizon.cutoff = cutoff;
     gr_horizon_look(node);

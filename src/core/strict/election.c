@@ -119,6 +119,7 @@ static void begin_stage(struct gr_node *node, struct gr_term *term, enum gr_term
     term->began = node->now;
     term->resend_at = gr_instant_after(node->now, gr_span_ms(GR_STRICT_RESEND_MS));
     term->question = gr_node_id(node);
+    term->ring = node->ring_digest;
     for (uint16_t m = 0; m < term->elector_count; m++)
         term->elector[m] = (struct gr_elector){0};
 }

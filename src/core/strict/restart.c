@@ -112,7 +112,7 @@ static void close_gaps(struct gr_node *node, const struct gr_term *term)
     p->doubtful = true; // absence-1
     gr_leftover_moved(p, GR_STRICT_ACTOR);
     const struct gr_clock_row *row = gr_clock_row(&p->clock, GR_STRICT_ACTOR);
-    struct gr_store_write write = gr_holder_row(node, term->partition, &row, 1);
+    struct gr_store_write write = gr_holder_row(node, term->partition, &row, row != NULL);
     gr_node_emit(node, &(struct gr_effect){.type = GR_EFFECT_WRITE, .write = &write});
 }
 

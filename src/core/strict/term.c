@@ -13,8 +13,8 @@
 //   term-6  The coordinator yields if it cannot serve, or to a bid once its term is old enough. It takes no new
 //       commands, and ends the term when those that have begun and their locks have ended.
 //   term-7  The voters follow the ring in two proposals: old and new together, then the new alone. The ids come
-//       from the promises of all new owners. The voters never follow an older ring. A former voter is sent the final
-//       state only after it is chosen.
+//       from the promises of all new owners under that ring, because a node can leave and return with a new row. The
+//       voters never follow an older ring. A former voter is sent the final state only after it is chosen.
 //   term-8  After this node may have missed an election (missed-1), it confirms its epoch before it proposes.
 //       Its commands can then still be refused.
 //
@@ -241,6 +241,8 @@ static bool change_voters(struct gr_node *node, struct gr_term *term)
         state->next.count = 0;
         return true;
     }
+    if (term->ring != node->ring_digest && GR_RULE(node, STRICT_ID_OUTDATED))
+        return false;
     if (state->ring > node->ring->version || !gr_electors_owners(node, term, &owners) ||
         is_same_set(&state->voters, &owners))
         return false;

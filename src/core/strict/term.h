@@ -58,6 +58,7 @@ struct gr_term {
     bool is_opposed;             // A coordinator stays, or a voter has promised a later epoch.
     bool asks_all, lacks_writes; // restart-1
     struct gr_epoch epoch;
+    uint64_t ring;                // the digest of the one under which it asked for promises
     struct gr_strict_state state; // the highest among the promises, then the latest proposal
     struct gr_arena arena;        // of its pending writes, until they are in `writes`
     struct gr_list entering;      // commands that wait for GR_TERM_SERVES
