@@ -249,7 +249,11 @@ struct gr_preference gr_ring_preference(const struct gr_ring *ring, uint32_t par
 {
     gr_assert(ring->n <= GR_REPLICAS_MAX);
     struct gr_preference list = {.n = ring->n, .held = (uint8_t)((1u << ring->n) - 1)};
-    memcpy(list.member, gr_ring_owners(ring, partition), ring->n * sizeof *list.member);
+    const uint16_t *owner = gr_ring_owners(ring, partition);
+    if (ring->n == 3) // The default. A copy of constant size needs no call.
+        memcpy(list.member, owner, 3 * sizeof *list.member);
+    else
+        memcpy(list.member, owner, ring->n * sizeof *list.member);
     memcpy(list.voter, list.member, sizeof list.voter);
     return list;
 }
