@@ -7,7 +7,7 @@
 //   loader-3  A checkpoint is saved only when everything before it was acknowledged.
 //   loader-4  An entry that expires on its way replaces nothing, so a mirror deletes the old value.
 //   loader-5  A write of a strict key is limited, so its parts are sent singly, with at most GR_PART_BYTES or one
-//       element. A key that still exceeds the limit is refused, and the other keys are loaded.
+//       element.
 //
 // Owns: one batch. Limits: BATCH_ENTRIES entries, or about BATCH_BYTES.
 #include "bin/backup/transfer.h"
@@ -115,13 +115,6 @@ static const struct gr_pipe *take_replies(struct gr_loader *loader)
         const struct gr_reply *reply = gr_pipe_reply(lane);
         loader->target->has_lost_replies |= reply == NULL;
         struct gr_queued *queued = &loader->queued[i];
-        const char *limit = gr_err_info(GR_ERR_LIMIT_STRICT)->text;
-        if (reply != NULL && reply->type == GR_REPLY_ERROR &&
-            strstr(gramme_error(lane->client), limit) != NULL) { // loader-5
-            struct gr_backup_entry entry = entry_of(loader, queued);
-            refuse(loader, &entry, limit);
-            continue;
-        }
         if (reply == NULL || reply->type == GR_REPLY_ERROR) {
             loader->queued[left++] = *queued;
             failed = lane;
