@@ -1,6 +1,8 @@
 // Fuzzes users: arbitrary bytes as a user's metadata entry, and arbitrary lines as ACL rules.
 //
-// The stored form of a user must grant exactly the permissions of the original.
+// The stored form of a user must grant exactly the permissions of the original. The bytes are also read as the
+// metadata entry of a pattern of strict keys.
+#include "api/pattern.h"
 #include "redis/redis_inside.h"
 #include "test/hooks.h"
 
@@ -33,6 +35,8 @@ static void assert_kept(const struct gr_user *user)
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
+    struct gr_fact fact = gr_fact_make(GR_FACT_PATTERN, 0, 1, gr_bytes(data, size));
+    (void)gr_pattern_decode(&fact, &(struct gr_pattern){0});
     struct gr_user user;
     if (gr_user_decode(gr_bytes(data, size), &user)) {
         assert_kept(&user);
