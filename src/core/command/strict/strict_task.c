@@ -151,8 +151,11 @@ static enum gr_turn on_turn(
     if (!gr_task_has_values(task, &seen))
         return GR_TURN_NEEDS_VALUES;
     struct gr_value value = gr_value_of(&node->scratch, &seen, node->wall);
-    bool has_expired =
-        value.due && !task->command.has_lock && GR_RULE(node, STRICT_EXPIRY_UNWRITTEN);
+    // A merge can leave a TTL without elements, which background expiry would send again for ever.
+    bool is_spent = task->command.request.verb == GR_VERB_PURGE && value.type == GR_TYPE_NONE &&
+                    gr_value_elements_are_due(&seen, node->wall);
+    bool has_expired = (value.due || is_spent) && !task->command.has_lock &&
+                       GR_RULE(node, STRICT_EXPIRY_UNWRITTEN);
     bool needs_all = gr_record_is_part(&seen) && !gr_record_is_paged(&seen) &&
                      (has_expired || !gr_value_suffices(&seen, &value));
     bool needs_key =
