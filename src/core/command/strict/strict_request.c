@@ -39,8 +39,10 @@ void gr_strict_adapt(const struct gr_node *node, struct gr_request *request)
     request->context = GR_CONTEXT_NOTHING;
     request->freshness = GR_FRESH_QUORUM;
     request->for_context = false;
-    if (request->transaction.number != 0) // transaction-5
-        request->timeout.ns = 0;
+    if (request->transaction.number == 0)
+        return;
+    request->timeout.ns = 0;   // transaction-5
+    request->inherited = true; // The cluster's W can change while a step waits in a group.
 }
 
 // strict_request-2.
