@@ -78,6 +78,10 @@ struct sim_strict_op {
     enum gr_outcome outcome;
     enum gr_err err;
     struct gr_unit_outcomes known;
+    // Hints for the search: when a coordinator last proposed one of its writes, and that write's place
+    // among all. 0: none did.
+    int64_t proposed_ns;
+    uint64_t proposed;
     int64_t began_ns, ended_ns; // the latter is 0 while it is open
 };
 
@@ -114,6 +118,7 @@ struct sim_strict {
     struct sim_strict_op *op; // owned
     int count, count_max;
     int open;
+    uint64_t proposals;
     uint32_t pace_us, blocks, flushes, ttls; // the last three are per mille
     int home;                                // the node that most clients use, or -1
     // strict_host.c
@@ -172,6 +177,7 @@ void sim_strict_act(struct sim *sim, int op);
 const struct sim_strict_op *sim_strict_probe(
     struct sim *sim, int node, int tag, int key, bool writes);
 void sim_strict_result(struct sim *sim, const struct gr_result *result);
+void sim_strict_named(struct sim *sim, const struct gr_named *write);
 void sim_strict_crashed(struct sim *sim, int node);
 
 // strict_model.c

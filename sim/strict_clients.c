@@ -280,7 +280,9 @@ static void send_step(struct sim *sim, struct sim_strict_op *op, int index)
         .xx = step->xx,
         .keep_ttl = step->keep_ttl,
         .want_old = step->want_old || step->verb == GR_VERB_POP,
-        .add = step->verb == GR_VERB_ADD ? GR_ADD_WHOLE : GR_ADD_NOTHING,
+        .add = step->verb != GR_VERB_ADD    ? GR_ADD_NOTHING
+               : step->type == GR_TYPE_ZSET ? GR_ADD_DECIMAL
+                                            : GR_ADD_WHOLE,
         .amount = (gr_number)step->number * GR_NUMBER_ONE,
         .limit = step->verb == GR_VERB_POP && step->type == GR_TYPE_SET};
     request.scope.section = section_of(&arena, step);
@@ -347,7 +349,8 @@ static void restart(struct sim *sim, struct sim_strict_op *failed)
     struct sim_strict_op op = *failed;
     failed->restarts = false;
     op.restarts = op.has_failed = op.is_ending = false;
-    op.ended_ns = 0;
+    op.ended_ns = op.proposed_ns = 0;
+    op.proposed = 0;
     op.err = GR_OK;
     op.known = (struct gr_unit_outcomes){0};
     op.units = op.attempt.is_alone ? 1 : op.units;
@@ -508,6 +511,16 @@ void sim_strict_result(struct sim *sim, const struct gr_result *result)
     int64_t us_max = is_slow ? 600000 : op->restarts ? 10000 : 500; // slow scripts lose their locks
     sim_push(sim, STRICT_TURN, -1, sim_within(&sim->strict.random, 1, us_max))->peer =
         number_of(sim, op);
+}
+
+void sim_strict_named(struct sim *sim, const struct gr_named *write)
+{
+    if (write->id.run != STRICT_TICKET)
+        return;
+    struct sim_strict_op *op = &sim->strict.op[write->id.number / TICKETS_PER_OP];
+    sim_tell(sim, "a write of strict %d is proposed", number_of(sim, op));
+    op->proposed = ++sim->strict.proposals;
+    op->proposed_ns = sim->now;
 }
 
 void sim_strict_crashed(struct sim *sim, int node)

@@ -13,9 +13,9 @@
 //       accepted loss. Its keys may then hold anything. What was in progress is indeterminate.
 //   strict_history-6  An ordinary write has no effect once the pattern is strict, even if it was indeterminate.
 //
-// Most indeterminate operations take effect before they end, or never. The search first assumes so, and
-// extends their intervals only where it must. A search that exceeds its limit fails the run.
-#include <stdlib.h>
+// Indeterminate operations multiply the orders, so the search first tries few of them. It begins with the order
+// in which coordinators proposed the writes. It then assumes that an operation takes effect before it ends or never,
+// and extends the intervals where it must. Any order that it finds is valid. A search that exceeds its limit fails.
 #include <string.h>
 
 #include "base/hash.h"
@@ -37,7 +37,8 @@ struct entry {
 
 struct state {
     struct sim_strict_value key[SIM_STRICT_KEYS];
-    uint64_t placed; // the digest of those entries
+    uint64_t proposed[SIM_STRICT_KEYS]; // with hints: the latest write of each key
+    uint64_t placed;                    // the digest of those entries
 };
 
 struct search {
@@ -45,6 +46,7 @@ struct search {
     struct entry entry[ENTRIES_MAX]; // by their beginning
     int count;
     int64_t from_ns;
+    bool uses_hints;
     struct state initial;
     uint64_t *seen; // digests of states; 0: free
     size_t seen_count, capacity;
@@ -136,11 +138,29 @@ static bool find_order(struct search *search, const struct state *state, int fir
 
 static bool go_on(struct search *search, struct entry *entry, struct state after, int first)
 {
-    after.placed ^= sim_draw(0, 0, (uint64_t)(entry - search->entry), 0);
+    if (!search->uses_hints || entry->ended_ns != FOREVER) // Otherwise `proposed` excludes it.
+        after.placed ^= sim_draw(0, 0, (uint64_t)(entry - search->entry), 0);
     entry->is_placed = true;
     bool is_found = find_order(search, &after, first);
     entry->is_placed = false;
     return is_found;
+}
+
+// False: the hints put the entry elsewhere.
+static bool follows_hints(const struct entry *entry, int64_t limit_ns, struct state *state)
+{
+    const struct sim_strict_op *op = entry->op;
+    uint64_t proposed = op->proposed * SIM_STRICT_UNITS_MAX + (uint64_t)op->step[entry->first].unit;
+    if (op->proposed == 0)
+        return true;
+    for (int key = 0; key < SIM_STRICT_KEYS; key++) {
+        if (!(keys_of(entry) >> key & 1))
+            continue;
+        if (state->proposed[key] >= proposed)
+            return false;
+        state->proposed[key] = proposed;
+    }
+    return op->proposed_ns <= limit_ns;
 }
 
 static bool place(struct search *search, struct entry *entry, const struct state *state,
@@ -151,11 +171,14 @@ static bool place(struct search *search, struct entry *entry, const struct state
     unsigned may = due_keys(entry, state, wall_ms(sim, limit_ns) + sim->skew_ms_max);
     unsigned must = due_keys(entry, state, wall_ms(sim, entry->op->began_ns) - sim->skew_ms_max);
     bool chooses = !entry->is_answered && step->verb == GR_VERB_POP && step->type == GR_TYPE_SET;
+    struct state before = *state;
+    if (search->uses_hints && !follows_hints(entry, limit_ns, &before))
+        return false;
     for (unsigned expired = must; expired <= may; expired++) {
         if ((expired & ~may) != 0 || (must & ~expired) != 0)
             continue;
         for (uint32_t choice = 0; choice < (chooses ? SIM_STRICT_NAMES : 1); choice++) {
-            struct state after = *state;
+            struct state after = before;
             if (replay(entry, expired, choice, &after) &&
                 !(entry->is_optional && has_same_keys(state, &after)) &&
                 go_on(search, entry, after, first))
@@ -217,6 +240,24 @@ static bool search_within(struct search *search, size_t capacity_max)
     }
 }
 
+// Combined increments and the deletes of a flush have no hints. They keep their intervals.
+static bool search_with_hints(struct search *search)
+{
+    for (struct entry *entry = search->entry; entry < search->entry + search->count; entry++) {
+        const struct sim_strict_op *op = entry->op;
+        bool may_hide = op->units > 0 ? op->declares
+                                      : op->step[0].verb == GR_VERB_ADD || sim_strict_is_flush(op);
+        if (entry->is_optional && (op->proposed != 0 || !may_hide))
+            entry->ended_ns = op->proposed != 0 ? FOREVER : -1;
+    }
+    search->uses_hints = true;
+    bool is_found = search_within(search, SEEN_MAX / 8);
+    search->uses_hints = false;
+    for (struct entry *entry = search->entry; entry < search->entry + search->count; entry++)
+        entry->ended_ns = entry->op->ended_ns;
+    return is_found;
+}
+
 // Lets one indeterminate entry take effect as late as the entry that no order explains. False: none helps.
 static bool extend_one(struct search *search, const struct entry *stuck)
 {
@@ -252,6 +293,8 @@ static bool extend_several(struct search *search, const struct entry *stuck)
 static const struct entry *find_unexplained(struct search *search)
 {
     const struct entry *stuck;
+    if (search_with_hints(search))
+        return NULL;
     do {
         if (search_within(search, SEEN_MAX))
             return NULL;
@@ -311,8 +354,9 @@ static void check_between(
     for (int i = 0; i < search->count; i++)
         sim->report->linearized += !search->entry[i].is_optional;
     if (stuck != NULL)
-        sim_oracle_fail(&sim->oracle, "no order of the operations on tag %d explains strict %d",
-            tag, (int)(stuck->op - strict->op));
+        sim_oracle_fail(&sim->oracle, "no order of the operations on tag %d explains strict %d%s",
+            tag, (int)(stuck->op - strict->op),
+            is_exhausted(search) ? ", within the search's limit" : "");
 }
 
 void sim_strict_check_history(struct sim *sim)

@@ -187,10 +187,11 @@ static void liveness(struct sim *sim)
             continue;
         enum gr_err err = insist(sim, node, tag, 0, true);
         int64_t stopped_ns = sim->now;
-        if (err == GR_ERR_KEY_LOCKED) // The key may be overloaded, so the other clients stop.
+        bool is_locked = err == GR_ERR_KEY_LOCKED;
+        if (is_locked) // The key may be overloaded, so the other clients stop.
             strict->count_max = 0;
         for (int64_t end_ns = after_ms(sim, SETTLE_MS);
-             err == GR_ERR_KEY_LOCKED && had_open_op(sim, stopped_ns) && sim->now < end_ns;)
+             is_locked && err != GR_OK && had_open_op(sim, stopped_ns) && sim->now < end_ns;)
             err = insist(sim, node, tag, 0, true);
         sim->report->served += err == GR_OK;
         if (err != GR_OK && rings == sim->ring_count &&

@@ -260,7 +260,7 @@ const char *sim_strict_unsettled(struct sim *sim, int *ret_node, uint32_t *ret_p
             if (gr_node_tree(sim->node[n].node, p) == NULL)
                 return "has not read";
             if (state->next.count > 0 || nodes_of(sim, &state->voters) != owners ||
-                valid_voters(sim, &rows, &state->voters) != owners)
+                valid_voters(sim, &rows, &rows.of[find_latest(sim, &rows)].state.voters) != owners)
                 return "has other voters than the owners of";
             if (state->pending_count > 0)
                 return "has pending writes of";

@@ -193,6 +193,10 @@ static void emit(void *host, const struct gr_effect *effect)
         sim_rings_say(sim, n, effect);
         break;
     case GR_EFFECT_NAMED:
+        if (gr_actor_is_strict(effect->named->dot.actor)) {
+            sim_strict_named(sim, effect->named);
+            break;
+        }
         if (effect->named->id.run == TRANSACTION_TICKET)
             sim_transactions_named(sim, n, effect->named);
         else

@@ -75,6 +75,10 @@ void gr_strict_task_write(struct gr_node *node, struct gr_strict_task *strict, s
     struct gr_asker later = gr_task_asker(node, task);
     gr_term_write(
         node, term, &task->command.request.key, draft, task->result.written ? &later : NULL);
+    struct gr_named named = {.key = task->command.request.key,
+        .dot.actor = GR_STRICT_ACTOR,
+        .id = task->command.request.id};
+    gr_node_emit(node, &(struct gr_effect){.type = GR_EFFECT_NAMED, .named = &named});
 }
 
 // strict_reply-2.
