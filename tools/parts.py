@@ -101,7 +101,7 @@ TABLE = [
     Row("analyzer", "logic", "tools/lint --build {build}", "lint"),
     Row("style", "quick full", "tools/check --build {build}", "lint"),
     Row("tools/check", "full", "tools/check --self-test", "lint"),
-    Row("tools/runner tools/plans tools/releases", "full", "test/tools/{name}_test.py", "git"),
+    Row("tools/runner tools/plans tools/releases tools/linearizability", "full", "test/tools/{name}_test.py", "git"),
 
     # Models.
     Row("model/schedules model/ends model/horizon model/clocks model/types model/floors", "full asan"),
@@ -164,7 +164,7 @@ TABLE = [
     Row(f"{RECOVERIES} bench/recovery/expiry bench/recovery/strings bench/recovery/hashes", "bench",
         "bench/recovery {name}"),
     Row(RECOVERIES, "scale", "bench/recovery --timeout 1800 {name}"),
-    Row("proof/endurance", "scale", PROOF),
+    Row("proof/endurance proof/linearizable", "scale", PROOF),
 
     # Other systems. These need root.
     Row("proof/packages proof/proxies proof/image", "platforms", PROOF, "e2e platforms", reads="docs"),
