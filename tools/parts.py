@@ -147,6 +147,7 @@ TABLE = [
     Row("bench/neighbors/tls", "bench", "bench/neighbors --tls --io-threads 1 --only " + TLS_NEIGHBORS, "bench"),
     Row("bench/neighbors/ingestion", "bench", "bench/neighbors --only ingest --seconds 300 --rounds 1", "bench"),
     Row("bench/storage", "bench", BENCH, releases="0.4.0:optimized"),
+    Row("bench/strict", "bench", BENCH),
     Row("bench/session_store", "bench", BENCH, "bench"),
     Row("bench/session_store", "scale", f"{BENCH} --keys 500000"),
     Row("bench/cores", "bench", BENCH, releases="0.3.0:optimized"),
