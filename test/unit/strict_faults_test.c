@@ -363,6 +363,33 @@ static void restarts_in_memory(void)
     trio_expect(B, "INCR k", "2");
 }
 
+// A node with an empty disk can know the patterns before it hears of the switchover.
+static void waits_for_the_switchover(void)
+{
+    begin();
+    trio_config(A)->spoken = GR_SPOKEN_STRICT - 1;
+    trio_restart(A);
+    trio_expect(B, "INCR k", "2");
+    trio_check(epochs(A) == 0, "that node does not coordinate");
+}
+
+// strict_task-2. The merge of a TTL update and a delete has only the TTL.
+static void purges_a_lone_ttl(void)
+{
+    enum { EXPIRY_MS = 1800000 };
+    trio_expect(A, "HSET h a 1", "1");
+    trio_mend();
+    trio_cut(C);
+    trio_expect(C, "EXPIRE h 300", "1");
+    trio_expect(A, "DEL h", "1");
+    trio_mend();
+    trio_strict("*");
+    struct gr_record stored = trio_stored(A, "h");
+    trio_check(gr_record_elements(&stored) == 1, "the TTL is left");
+    trio_pass(EXPIRY_MS);
+    trio_nothing_is_left("h");
+}
+
 int main(void)
 {
     static const struct trio_story stories[] = {
@@ -403,6 +430,8 @@ int main(void)
             {GR_CANARY_STRICT_FOUNDED_BY_FEW}},
         {"the operator restarts a partition", restarts_when_asked, 2,
             {GR_CANARY_STRICT_RESTARTS_UNASKED, GR_CANARY_STRICT_NUMBERS_REUSED}},
+        {"no ballot precedes the switchover", waits_for_the_switchover, 2, {GR_CANARY_NONE}},
+        {"a TTL without elements is purged", purges_a_lone_ttl, 1, {GR_CANARY_NONE}},
         {"stores in memory restart by themselves", restarts_in_memory, 2, {GR_CANARY_NONE}},
     };
     return trio_tell(stories, GR_COUNT(stories));
