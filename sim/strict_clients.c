@@ -234,7 +234,7 @@ static const struct gr_declaration *declare(
 
 static void submit(struct sim *sim, struct sim_strict_op *op, int step, struct gr_request *request)
 {
-    uint64_t number = (uint64_t)(number_of(sim, op) * TICKETS_PER_OP + step);
+    uint64_t number = (uint64_t)number_of(sim, op) * TICKETS_PER_OP + (uint64_t)step;
     request->ticket = STRICT_TICKET + number;
     request->id = (struct gr_request_id){STRICT_TICKET, number};
     request->transaction = op->attempt;
