@@ -455,43 +455,43 @@
     X(MIDDLE_LOW, "middle-low", "model/clocks sim/clock-jump", "of two middle clocks the earlier counts") \
     X(JUMP_AT_ONCE, "jump-at-once", "model/clocks", "a lone machine's jump is followed at once") \
     X(OWN_START, "own-start", "model/clocks sim/clock-jump", "a node that starts goes by its own machine's clock") \
-    X(STRICT_READS_ORDINARY, "strict-reads-ordinary", "unit/strict_faults", "a read of a strict key is an ordinary quorum read") \
-    X(STRICT_PROMISE_BROKEN, "strict-promise-broken", "unit/strict_faults", "a voter accepts a ballot below its promise") \
+    X(STRICT_READS_ORDINARY, "strict-reads-ordinary", "unit/strict_faults sim/strict", "a read of a strict key is an ordinary quorum read") \
+    X(STRICT_PROMISE_BROKEN, "strict-promise-broken", "unit/strict_faults sim/strict", "a voter accepts a ballot below its promise") \
     X(STRICT_OLDER_ACCEPTED, "strict-older-accepted", "unit/strict_faults", "a voter replaces its state with an older one") \
-    X(STRICT_VOTE_UNSYNCED, "strict-vote-unsynced", "unit/strict_faults", "a voter answers before its row is synced") \
+    X(STRICT_VOTE_UNSYNCED, "strict-vote-unsynced", "unit/strict_faults sim/strict", "a voter answers before its row is synced") \
     X(STRICT_ID_REUSED, "strict-id-reused", "unit/strict_faults", "a new voter row has the id of the lost one") \
     X(STRICT_OLD_COPY_VOTES, "strict-old-copy-votes", "unit/strict_faults", "an old copy of a store keeps its votes") \
-    X(STRICT_MINORITY, "strict-minority", "unit/strict_faults", "one vote counts as a majority") \
-    X(STRICT_FIRST_ADOPTED, "strict-first-adopted", "unit/strict_faults", "a candidate adopts the first state, not the highest") \
+    X(STRICT_MINORITY, "strict-minority", "unit/strict_faults sim/strict", "one vote counts as a majority") \
+    X(STRICT_FIRST_ADOPTED, "strict-first-adopted", "unit/strict_faults sim/strict", "a candidate adopts the first state, not the highest") \
     X(STRICT_ADOPTED_UNCHOSEN, "strict-adopted-unchosen", "unit/strict_faults", "adopted writes are sent before they are chosen again") \
-    X(STRICT_PENDING_DROPPED, "strict-pending-dropped", "unit/strict_faults", "a new coordinator drops the pending writes") \
-    X(STRICT_APPLIED_EARLY, "strict-applied-early", "unit/strict_faults", "a write reaches replicas before it is chosen") \
-    X(STRICT_KEY_UNHELD, "strict-key-unheld", "unit/strict", "a command runs before the earlier write of its key is applied") \
-    X(STRICT_PROPOSAL_REPEATED, "strict-proposal-repeated", "unit/strict_faults", "a command runs again after its proposal has failed") \
-    X(STRICT_SETTLED_EARLY, "strict-settled-early", "unit/strict_faults", "a write stops being pending before a majority has it") \
+    X(STRICT_PENDING_DROPPED, "strict-pending-dropped", "unit/strict_faults sim/strict", "a new coordinator drops the pending writes") \
+    X(STRICT_APPLIED_EARLY, "strict-applied-early", "unit/strict_faults sim/strict", "a write reaches replicas before it is chosen") \
+    X(STRICT_KEY_UNHELD, "strict-key-unheld", "unit/strict sim/strict", "a command runs before the earlier write of its key is applied") \
+    X(STRICT_PROPOSAL_REPEATED, "strict-proposal-repeated", "unit/strict_faults sim/strict", "a command runs again after its proposal has failed") \
+    X(STRICT_SETTLED_EARLY, "strict-settled-early", "unit/strict_faults sim/strict", "a write stops being pending before a majority has it") \
     X(STRICT_REPLY_UNSETTLED, "strict-reply-unsettled", "unit/strict_faults", "a reply does not wait until its write is settled") \
-    X(STRICT_READS_BEHIND, "strict-reads-behind", "unit/strict_faults", "a coordinator reads a replica that lacks writes") \
+    X(STRICT_READS_BEHIND, "strict-reads-behind", "unit/strict_faults sim/strict", "a coordinator reads a replica that lacks writes") \
     X(STRICT_HORIZON_IGNORED, "strict-horizon-ignored", "unit/strict", "a coordinator lacks the horizon of the patterns") \
     X(STRICT_READ_UNCONFIRMED, "strict-read-unconfirmed", "unit/strict_faults", "a reply without a write waits for no round") \
     X(STRICT_LOCK_OUTLIVES, "strict-lock-outlives", "unit/strict_faults", "a lock outlasts its term") \
     X(STRICT_PARTS_SEPARATE, "strict-parts-separate", "unit/strict", "the keys of a commit are proposed separately") \
-    X(STRICT_EXPIRY_UNWRITTEN, "strict-expiry-unwritten", "unit/strict", "an expired strict key is hidden without a write") \
+    X(STRICT_EXPIRY_UNWRITTEN, "strict-expiry-unwritten", "unit/strict sim/strict", "an expired strict key is hidden without a write") \
     X(STRICT_EXPIRES_EARLY, "strict-expires-early", "unit/strict", "a transaction hides a strict key by its own clock") \
-    X(STRICT_FLUSH_UNLISTED, "strict-flush-unlisted", "unit/strict", "a flush deletes no strict key by a command") \
-    X(STRICT_FLUSH_COVERS, "strict-flush-covers", "unit/strict", "a flush watermark contains strict dots") \
+    X(STRICT_FLUSH_UNLISTED, "strict-flush-unlisted", "unit/strict sim/strict", "a flush deletes no strict key by a command") \
+    X(STRICT_FLUSH_COVERS, "strict-flush-covers", "unit/strict sim/strict", "a flush watermark contains strict dots") \
     X(STRICT_FLUSH_LATE, "strict-flush-late", "unit/strict", "a flush that began before a pattern applies to its keys") \
     X(STRICT_VOTERS_JUMP, "strict-voters-jump", "unit/strict_faults", "the voters change in one proposal") \
     X(STRICT_VOTER_LEAVES, "strict-voter-leaves", "unit/strict_faults", "a voter leaves before it is replaced") \
-    X(STRICT_FOUNDED_BY_FEW, "strict-founded-by-few", "unit/strict_faults", "a state is created without the promises of all members") \
+    X(STRICT_FOUNDED_BY_FEW, "strict-founded-by-few", "unit/strict_faults sim/strict", "a state is created without the promises of all members") \
     X(STRICT_CLOSED_WRITTEN, "strict-closed-written", "unit/strict", "a closed key takes ordinary writes") \
-    X(STRICT_CLOSED_BY_ONE, "strict-closed-by-one", "unit/strict", "a pattern becomes strict before all members have closed it") \
+    X(STRICT_CLOSED_BY_ONE, "strict-closed-by-one", "unit/strict sim/strict", "a pattern becomes strict before all members have closed it") \
     X(STRICT_ID_OUTDATED, "strict-id-outdated", "unit/strict_faults", "new voters are named by promises of an earlier ring") \
     X(STRICT_ACTOR_FORGOTTEN, "strict-actor-forgotten", "unit/strict", "the cutoff ignores the earlier actors of a node") \
     X(STRICT_FLOOR_KEPT, "strict-floor-kept", "unit/strict", "keys become strict although their owners lack a watermark") \
-    X(STRICT_UNANNOUNCED, "strict-unannounced", "unit/strict_faults", "a candidate does not wait for the coordinator") \
+    X(STRICT_UNANNOUNCED, "strict-unannounced", "unit/strict_faults sim/strict", "a candidate does not wait for the coordinator") \
     X(STRICT_DUEL, "strict-duel", "unit/strict_faults", "a candidate deposes a coordinator that another voter reaches") \
     X(STRICT_DOUBT_IGNORED, "strict-doubt-ignored", "unit/strict_faults", "a coordinator proposes after a pause without a confirmation") \
-    X(STRICT_RESTARTS_UNASKED, "strict-restarts-unasked", "unit/strict_faults", "a refusing partition restarts without the operator") \
+    X(STRICT_RESTARTS_UNASKED, "strict-restarts-unasked", "unit/strict_faults sim/strict", "a refusing partition restarts without the operator") \
     X(STRICT_NUMBERS_REUSED, "strict-numbers-reused", "unit/strict_faults", "a restarted partition reuses the numbers of lost writes")
 // clang-format on
 
