@@ -253,7 +253,8 @@ bool sim_strict_apply(const struct sim_strict_step *step, bool is_answered, uint
         return true;
     }
     bool is_wrong = needs_type(step) && value->type != GR_TYPE_NONE && value->type != step->type;
-    bool is_same = is_wrong || update(step, is_answered ? step->shown.shape : 1U << choice, value);
+    bool has_reply = step->state == SIM_STRICT_ANSWERED && step->err == GR_OK;
+    bool is_same = is_wrong || update(step, has_reply ? step->shown.shape : 1U << choice, value);
     return !is_answered || (is_same && is_wrong == (step->err == GR_ERR_WRONG_TYPE));
 }
 
