@@ -371,6 +371,20 @@ static void waits_for_the_switchover(void)
     trio_restart(A);
     trio_expect(B, "INCR k", "2");
     trio_check(epochs(A) == 0, "that node does not coordinate");
+    trio_check(trio_ask(A, "FLUSHDB")[0] == '-', "it refuses a flush");
+}
+
+// The polls of the only owner do not ask B and C, which have promised many of its earlier epochs.
+static void overtakes_old_promises(void)
+{
+    enum { REFUSING_MS = 200000, NOTICE_MS = 10000 };
+    trio_anew_with(1);
+    begin();
+    trio_replace_disk(A);
+    trio_pass(REFUSING_MS);
+    trio_replace_disk(A);
+    trio_pass(NOTICE_MS);
+    trio_check(gr_node_is_refusing(trio_node(A), partition_of("k")), "the loss is noticed");
 }
 
 // strict_task-2. The merge of a TTL update and a delete has only the TTL.
@@ -431,6 +445,7 @@ int main(void)
         {"the operator restarts a partition", restarts_when_asked, 2,
             {GR_CANARY_STRICT_RESTARTS_UNASKED, GR_CANARY_STRICT_NUMBERS_REUSED}},
         {"no ballot precedes the switchover", waits_for_the_switchover, 2, {GR_CANARY_NONE}},
+        {"a new disk overtakes old promises", overtakes_old_promises, 1, {GR_CANARY_NONE}},
         {"a TTL without elements is purged", purges_a_lone_ttl, 1, {GR_CANARY_NONE}},
         {"stores in memory restart by themselves", restarts_in_memory, 2, {GR_CANARY_NONE}},
     };

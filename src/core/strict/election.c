@@ -210,7 +210,9 @@ static enum gr_err go_on_polling(struct gr_node *node, struct gr_term *term)
     enum gr_err err = is_fit ? GR_OK : check_replica(node, term, poll.settled);
     if (err != GR_OK)
         return err;
-    term->epoch = (struct gr_epoch){poll.promised.number + 1, node->config.run};
+    // An earlier attempt may have met a member that the poll does not ask.
+    uint64_t highest = gr_strict_of(node, term->partition)->highest_epoch;
+    term->epoch = (struct gr_epoch){GR_MAX(poll.promised.number, highest) + 1, node->config.run};
     begin_stage(node, term, GR_TERM_PREPARES);
     gr_term_wake(node, term, 0);
     return GR_OK;

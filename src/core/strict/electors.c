@@ -60,6 +60,8 @@ void gr_electors_on_vote(struct gr_node *node, uint16_t peer, const struct gr_me
         gr_reach_alive(node, peer);
     }
     gr_term_wake(node, term, 0);
+    struct gr_strict_partition *at = &node->strict->partition[message->partition];
+    at->highest_epoch = GR_MAX(at->highest_epoch, vote->promised.number);
     term->is_opposed |= status == GR_ERR_NOT_COORDINATOR;
     elector->is_busy = status == GR_ERR_KEY_LOCKED;
     if (status == GR_ERR_STALLED || elector->is_busy) // It is asked again.
