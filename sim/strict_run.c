@@ -72,6 +72,8 @@ void sim_strict_plan(struct sim *sim)
         make_gentle(sim);
     // The oracles of the ordinary clients do not know about drains.
     plan->keys = below(sim, 4) == 0 && !strict->has_drains ? GR_MIN(plan->keys, 2) : 0;
+    if (plan->keys > 0 && plan->on == 1U << SIM_IMPAIRED) // impairments-2 allows no other fault
+        strict->ambushes = 0;
     strict->fact = gr_hook_memory(NULL, SIM_STRICT_FACTS_MAX * sizeof *strict->fact);
     memset(strict->fact, 0, SIM_STRICT_FACTS_MAX * sizeof *strict->fact);
 }
@@ -143,7 +145,8 @@ static int draw_node(struct sim *sim, unsigned nodes)
     return n;
 }
 
-// Repeats a read or a write through that node until it succeeds. Returns the last error.
+// Repeats a read or a write through that node until it succeeds. Returns the last error, or
+// GR_ERR_KEY_LOCKED if any attempt got that.
 static enum gr_err insist(struct sim *sim, int node, int tag, int key, bool writes)
 {
     enum gr_err err = GR_ERR_UNREACHABLE;
@@ -153,7 +156,8 @@ static enum gr_err insist(struct sim *sim, int node, int tag, int key, bool writ
         int64_t gives_up_ns = after_ms(sim, PATIENCE_MS);
         while (op != NULL && op->ended_ns == 0 && pass_time(sim, gives_up_ns, 5))
             continue;
-        err = op != NULL && op->ended_ns != 0 ? op->err : err;
+        if (op != NULL && op->ended_ns != 0 && (op->err == GR_OK || err != GR_ERR_KEY_LOCKED))
+            err = op->err;
         if (err == GR_OK)
             break;
         (void)pass_time(sim, end_ns, 4 * (int64_t)LOOK_MS);
