@@ -6,7 +6,7 @@
 //   pattern-1  Each pattern is a metadata entry of its own, because concurrent changes of one entry replace each
 //       other. The version of that entry is the version of the pattern.
 //   pattern-2  A later release may append to the value.
-//   pattern-3  A word that looks like a boolean is never taken for a glob.
+//   pattern-3  A word that looks like a boolean, such as `none`, is never taken for a glob.
 //
 // Owns: nothing.
 #include "api/pattern.h"
@@ -47,7 +47,8 @@ struct gr_pattern gr_pattern_advance(const struct gr_pattern *pattern, enum gr_p
 
 const char *gr_pattern_read(struct gr_bytes text, struct gr_bytes *ret_glob)
 {
-    static const char *const booleans[] = {"", "yes", "no", "on", "off", "0", "1"};
+    static const char *const booleans[] = {
+        "", "yes", "no", "on", "off", "0", "1", "none", "null", "all"};
     _Static_assert(GR_PATTERN_GLOB_BYTES_MAX == 255, "the message names the limit");
     for (size_t i = 0; i < GR_COUNT(booleans); i++) // pattern-3
         if (gr_text_is(text, booleans[i]))

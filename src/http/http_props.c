@@ -147,6 +147,15 @@ static bool read_consistent(
     return json_is_true(value) || is_off("consistent", value);
 }
 
+// http_props-3. A client has changed `consistent` to false in the document that it has read.
+static bool is_overruled(const struct gr_http *http, const json_t *props)
+{
+    const json_t *patterns = json_object_get(props, "strict");
+    const char *first = json_string_value(json_array_get(patterns, 0));
+    return json_is_false(json_object_get(props, "consistent")) && is_consistent(http) &&
+           json_array_size(patterns) == 1 && first != NULL && strcmp(first, "*") == 0;
+}
+
 // Appends the names and values for GR.BUCKET SET. False: the request has been answered.
 static bool read_props(struct gr_http *http, json_t *props, struct gr_bytes *word, uint32_t *count)
 {
@@ -162,7 +171,7 @@ static bool read_props(struct gr_http *http, json_t *props, struct gr_bytes *wor
         bool names_consistent = strcmp(name, "consistent") == 0;
         if (names_consistent && !read_consistent(http, value, word, count))
             return false;
-        if (names_strict)
+        if (names_strict && !is_overruled(http, props))
             add_strict(http, value, word, count);
         if (other != NULL || names_strict || names_consistent ||
             strcmp(name, "strict_pending") == 0) // it is only shown
