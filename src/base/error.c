@@ -119,6 +119,8 @@ static const struct gr_err_info table[GR_ERR_COUNT] = {
         "one command, script or block can write at most 2 MiB to the strict keys of a partition"},
     [GR_ERR_STRICT_TICKET] = {GR_CLASS_CALLER, "STRICT_TICKET", GR_PREFIX_ERR, 409,
         "idempotency tokens are not supported for strict keys"},
+    [GR_ERR_STRICT_CHANGED] = {GR_CLASS_CALLER, "STRICT_CHANGED", GR_PREFIX_BADCONTEXT, 412,
+        "the strict key has changed since this context was issued; read the key again"},
     [GR_ERR_STRICT_FLUSH] = {GR_CLASS_UNKNOWN, "STRICT_FLUSH", GR_PREFIX_INCOMPLETE, 503,
         "the flush has deleted only some of the keys, so repeat the command"},
     [GR_ERR_REFUSED] = {GR_CLASS_CALLER, "REFUSED", GR_PREFIX_ERR, 403,

@@ -63,6 +63,7 @@ enum gr_err {
     GR_ERR_LIMIT_STRICT = 54,     // a strict commit over 2 MiB
     GR_ERR_STRICT_TICKET = 55,    // an idempotency token for a strict key
     GR_ERR_STRICT_FLUSH = 56,     // a flush has deleted only some keys
+    GR_ERR_STRICT_CHANGED = 57,   // a strict key has a value that the context does not cover
     GR_ERR_COUNT
 };
 

@@ -92,6 +92,7 @@ struct gr_command {
     // The key is strict (strict/strict.h). The fields up to `parts` are only used then.
     bool linearizable;
     bool peeks : 1;         // LOCK: it only reads (strict_request-2)
+    bool is_put : 1;        // RUN: strict_request-4
     bool is_urgent : 1;     // RUN, LOCK: election-5
     unsigned bid : 2;       // RUN, LOCK: enum gr_bid
     uint32_t parts;         // COMMIT: strict_commit-1

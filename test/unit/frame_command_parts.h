@@ -133,6 +133,9 @@ static inline const struct gr_command *some_command(
         command->bid = (enum gr_bid)gr_random_below(random, GR_BID_NEEDED + 1);
         command->is_urgent = some_flag(random);
         command->peeks = command->kind == GR_COMMAND_LOCK && some_flag(random);
+        command->is_put = command->kind == GR_COMMAND_RUN && some_flag(random);
+        if (command->is_put)
+            request->context = some_context(random, arena);
         command->parts = (uint32_t)some_u64(random);
     }
     if (command->kind == GR_COMMAND_LOCK) {
@@ -296,7 +299,8 @@ static inline bool same_command(const struct gr_command *a, const struct gr_comm
            a->request.sent == b->request.sent && same_record(&a->draft, &b->draft) &&
            a->local == b->local && a->counts == b->counts && a->refusal == b->refusal &&
            a->linearizable == b->linearizable && a->bid == b->bid && a->is_urgent == b->is_urgent &&
-           a->peeks == b->peeks && a->parts == b->parts;
+           a->peeks == b->peeks && a->parts == b->parts && a->is_put == b->is_put &&
+           gr_context_equal(&a->request.context, &b->request.context);
 }
 
 static inline bool same_grant(const struct gr_lock_grant *a, const struct gr_lock_grant *b)

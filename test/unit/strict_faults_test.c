@@ -314,6 +314,17 @@ static void readmits_a_node(void)
     trio_expect(B, "INCR k", "4");
 }
 
+// term-9. The nodes answer everything but the write.
+static void waits_for_slow_replicas(void)
+{
+    begin();
+    trio_drop(GR_MSG_ACK, true);
+    trio_begin(A, "INCR k");
+    trio_pass(5 * trio_config(A)->write_timeout.ns / 2000000);
+    trio_drop(GR_MSG_ACK, false);
+    trio_expect(A, "", "2");
+}
+
 // restart-2.
 static void founds_with_all_members(void)
 {
@@ -440,6 +451,8 @@ int main(void)
         {"the voters follow the ring", follows_the_ring, 1,
             {GR_CANARY_STRICT_VOTERS_JUMP, GR_CANARY_STRICT_VOTER_LEAVES}},
         {"a node returns with a new disk", readmits_a_node, 2, {GR_CANARY_STRICT_ID_OUTDATED}},
+        {"slow replicas get more time", waits_for_slow_replicas, 2,
+            {GR_CANARY_STRICT_WIDE_HURRIED}},
         {"the first state needs all members", founds_with_all_members, 2,
             {GR_CANARY_STRICT_FOUNDED_BY_FEW}},
         {"the operator restarts a partition", restarts_when_asked, 2,

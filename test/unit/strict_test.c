@@ -210,6 +210,27 @@ static void closes_keys(void)
     trio_check(trio_ask(B, "FLUSHDB")[0] == '-', "nodes that have closed keys refuse the flush");
 }
 
+// Returns the next context.
+static const char *put(int node, const char *context, const char *value)
+{
+    return trio_ask(node, "GR.PUT k \"%s\" %s", context, value);
+}
+
+// strict_decide-3.
+static void refuses_an_outdated_context(void)
+{
+    const char *ordinary = put(A, "", "a");
+    trio_strict("*");
+    const char *first = put(B, ordinary, "b"), *second = put(C, first, "c");
+    trio_check(first[0] != '-' && second[0] != '-', "a put returns the next context");
+    trio_check(strcmp(put(A, ordinary, "x"), "-BADCONTEXT") == 0, "an ordinary context ages too");
+    trio_check(strcmp(put(B, first, "x"), "-BADCONTEXT") == 0, "an outdated put is refused");
+    trio_check(strcmp(trio_ask(C, "GR.DEL k %s", first), "-BADCONTEXT") == 0, "so is a delete");
+    trio_expect(A, "GET k", "c");
+    trio_check(trio_ask(C, "GR.DEL k %s", second)[0] != '-', "the present context deletes");
+    trio_expect(A, "GET k", "nil");
+}
+
 // closing-1. The write of such an actor may still be in flight.
 static void covers_earlier_actors(void)
 {
@@ -306,6 +327,8 @@ int main(void)
         {"closed keys take no writes", closes_keys, 2,
             {GR_CANARY_STRICT_CLOSED_WRITTEN, GR_CANARY_STRICT_CLOSED_BY_ONE,
                 GR_CANARY_STRICT_FLUSH_LATE}},
+        {"an outdated context is refused", refuses_an_outdated_context, 2,
+            {GR_CANARY_STRICT_CONTEXT_IGNORED}},
         {"the cutoff covers earlier actors", covers_earlier_actors, 2,
             {GR_CANARY_STRICT_ACTOR_FORGOTTEN}},
         {"owners receive all watermarks first", collects_watermarks, 2,

@@ -151,6 +151,9 @@ static void finish(struct gr_node *node, struct route *route, const struct gr_re
         grant.refusal = is_refused ? route->command.refusal : GR_OK;
         answer.grant = &grant;
     }
+    if (route->command.is_put && answer.written && answer.integer > 0) // strict_request-4
+        answer.record.context = gr_context_make(&node->scratch,
+            &(struct gr_dot){GR_STRICT_ACTOR, (uint64_t)answer.integer}, 1, NULL, 0);
     set_state(node, route, IDLE);
     gr_asker_tell(node, &route->call.asker, &answer, true);
     gr_call_free(node, &route->call);

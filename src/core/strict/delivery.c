@@ -21,6 +21,7 @@ struct delivery {
     struct gr_strict_write write;
     struct gr_latch *latch; // delivery-3, or NULL
     size_t weight;
+    struct gr_span work;
     struct gr_preference list;
     uint8_t synced; // positions, a bit each
     enum { OWN_UNSENT, OWN_SENT, OWN_ENDED } own;
@@ -57,6 +58,8 @@ void gr_delivery_add(struct gr_node *node, struct gr_term *term,
         term->advanced = node->now;
     gr_list_append(&term->writes, &delivery->link);
     term->weight += delivery->weight;
+    delivery->work = gr_node_write_work(node, &write->delta);
+    term->work.ns += delivery->work.ns;
     if (!holds_key || !GR_RULE(node, STRICT_KEY_UNHELD))
         return;
     delivery->latch = gr_latch_of(node, &write->key);
@@ -166,12 +169,11 @@ static void send(struct gr_node *node, struct gr_term *term, struct delivery *de
         if (i >= list.n || list.voter[i] != delivery->list.voter[i])
             delivery->synced &= (uint8_t) ~(1U << i);
     delivery->list = list;
-    delivery->resend_at.ns = node->now.ns + node->config.failover_timeout.ns +
-                             gr_node_write_work(node, &write->delta).ns;
+    delivery->resend_at.ns = node->now.ns + node->config.failover_timeout.ns + delivery->work.ns;
     struct gr_message delta = {.type = GR_MSG_DELTA,
         .id = delivery->call.id,
         .deadline_ms =
-            gr_node_remaining_ms(node, gr_instant_after(node->now, node->config.write_timeout)),
+            gr_node_remaining_ms(node, gr_instant_after(node->now, gr_term_patience(node, term))),
         .durable = true,
         .doubtful = node->partition[term->partition].doubtful, // absence-10
         .key = write->key,
@@ -226,6 +228,7 @@ static void detach(struct gr_node *node, struct gr_term *term, struct delivery *
 {
     gr_list_remove(&term->writes, &delivery->link);
     term->weight -= delivery->weight;
+    term->work.ns -= delivery->work.ns;
     delivery->term = NULL;
     release_key(node, delivery);
 }

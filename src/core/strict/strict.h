@@ -49,9 +49,11 @@ bool gr_term_lacks_space(const struct gr_node *node, struct gr_term *term);
 // GR_OK if writes of that gr_strict_weight may be added in this step.
 GR_MUST_USE enum gr_err gr_term_admits(const struct gr_term *term, size_t weight);
 // Adds the draft to the next proposal. Commands of that key wait until this replica has it. `later`, which may be
-// NULL, is told the acknowledgements beyond a majority.
-void gr_term_write(struct gr_node *node, struct gr_term *term, const struct gr_key *key,
+// NULL, is told the acknowledgements beyond a majority. Returns the number of the write.
+uint64_t gr_term_write(struct gr_node *node, struct gr_term *term, const struct gr_key *key,
     const struct gr_record *draft, const struct gr_asker *later);
+// term-9.
+struct gr_span gr_term_patience(const struct gr_node *node, const struct gr_term *term);
 // term-3. With `writes`, the command has added writes in this step.
 void gr_term_await(
     struct gr_node *node, struct gr_term *term, struct gr_strict_wait *wait, bool writes);

@@ -17,6 +17,8 @@
 //       voters never follow an older ring. A former voter is sent the final state only after it is chosen.
 //   term-8  After this node may have missed an election (missed-1), it confirms its epoch before it proposes.
 //       Its commands can then still be refused.
+//   term-9  The term ends if no write settles for two times write_timeout. While it reaches a majority it waits PATIENCE
+//       timeouts, which are longer for wide writes (wide_write-3).
 //
 //   POLLS -> PREPARES -> RECOVERS -> SERVES -> ended
 //
@@ -29,6 +31,7 @@ enum {
     TRIM_AT_ONCE_BYTES = 16 << 10,
     PREFERRED_AFTER_MS = 10000,
     YIELD_LOOK_MS = 2,
+    PATIENCE = 5,
     UPKEEP_PAUSE_MS = 5
 };
 
@@ -316,7 +319,7 @@ static enum gr_err watch_round(struct gr_node *node, struct gr_term *term)
         term->chosen = term->state.last;
         return GR_OK;
     }
-    if (node->now.ns - term->round_began.ns >= node->config.write_timeout.ns ||
+    if (node->now.ns - term->round_began.ns >= node->config.write_timeout.ns + term->work.ns ||
         !gr_electors_have_majority(node, term, &term->state, may_accept))
         return term->is_opposed ? GR_ERR_NOT_COORDINATOR : GR_ERR_STRICT_QUORUM;
     if (gr_instant_reached(node->now, term->resend_at))
@@ -360,6 +363,20 @@ static void begin_serving(struct gr_node *node, struct gr_term *term)
     gr_restart_set_refusing(node, term->partition, false);
 }
 
+struct gr_span gr_term_patience(const struct gr_node *node, const struct gr_term *term)
+{
+    return (struct gr_span){PATIENCE * (node->config.write_timeout.ns + term->work.ns)};
+}
+
+// term-9.
+static bool is_stuck(const struct gr_node *node, struct gr_term *term)
+{
+    int64_t waited_ns = node->now.ns - term->advanced.ns;
+    return waited_ns >= 2 * node->config.write_timeout.ns &&
+           (waited_ns >= gr_term_patience(node, term).ns || !GR_RULE(node, STRICT_WIDE_HURRIED) ||
+               !gr_electors_have_majority(node, term, &term->state, is_reachable));
+}
+
 static enum gr_err lead(struct gr_node *node, struct gr_term *term)
 {
     enum gr_err err = term->round != 0 ? watch_round(node, term) : GR_OK;
@@ -378,8 +395,7 @@ static enum gr_err lead(struct gr_node *node, struct gr_term *term)
         begin_round(node, term);
     if (term->round != 0)
         gr_strict_wake_at(node, &term->timer, term->resend_at.ns);
-    if (term->writes.count > 0 &&
-        node->now.ns - term->advanced.ns >= 2 * node->config.write_timeout.ns)
+    if (term->writes.count > 0 && is_stuck(node, term))
         return GR_ERR_STRICT_QUORUM;
     bool is_idle = term->round == 0 && term->writes.count == 0;
     if (is_idle && term->trimmed == term->state.last) {
@@ -463,7 +479,7 @@ enum gr_err gr_term_admits(const struct gr_term *term, size_t weight)
     return term->weight + weight > GR_STRICT_PENDING_BYTES_MAX ? GR_ERR_BUSY : GR_OK;
 }
 
-void gr_term_write(struct gr_node *node, struct gr_term *term, const struct gr_key *key,
+uint64_t gr_term_write(struct gr_node *node, struct gr_term *term, const struct gr_key *key,
     const struct gr_record *draft, const struct gr_asker *later)
 {
     gr_assert(term->stage == GR_TERM_SERVES);
@@ -472,6 +488,7 @@ void gr_term_write(struct gr_node *node, struct gr_term *term, const struct gr_k
         dot.counter, *key, gr_draft_seal(&node->scratch, draft, &dot, NULL, 0)};
     gr_delivery_add(node, term, &write, true, later);
     gr_term_wake(node, term, 0);
+    return dot.counter;
 }
 
 // term-3. A write's own round confirms its read.

@@ -69,6 +69,7 @@ struct gr_term {
     uint64_t settled, trimmed;      // term-5; and that number in the latest proposal
     struct gr_list writes;          // delivery.c
     size_t weight, proposed_weight; // of those; of the latest proposal
+    struct gr_span work;            // gr_node_write_work of those
     struct gr_instant advanced;     // when a write last settled, or the first one was added
     uint64_t round;                 // the id of the one in flight, or 0
     uint64_t rounds, rounds_done;

@@ -49,6 +49,7 @@ enum {
     STRICT_BID_MASK = 3,
     STRICT_URGENT = 1 << 2,
     STRICT_PEEKS = 1 << 3,
+    STRICT_PUT = 1 << 4,
     TIMEOUT_MS_MAX = 3600 * 1000,
 };
 
@@ -270,9 +271,12 @@ GR_FRAME_WRITE(command)
     const uint8_t head[] = {kind, request->r, request->pr, request->w, request->pw, request->dw};
     gr_write_bytes(w, gr_bytes(head, sizeof head));
     if (command->linearizable) {
-        gr_write_u8(w, (uint8_t)(command->bid | bit(command->is_urgent, STRICT_URGENT) |
-                                 bit(command->peeks, STRICT_PEEKS)));
+        gr_write_u8(
+            w, (uint8_t)(command->bid | bit(command->is_urgent, STRICT_URGENT) |
+                         bit(command->peeks, STRICT_PEEKS) | bit(command->is_put, STRICT_PUT)));
         gr_write_varint(w, command->parts);
+        if (command->is_put)
+            gr_field_write_context(out, &request->context);
     }
     if (command->kind != GR_COMMAND_RUN)
         gr_write_varint(w, command->transaction);
@@ -319,12 +323,15 @@ static void read_lock(struct gr_field_in *in, struct gr_command *command)
 
 static void read_strict(struct gr_field_in *in, struct gr_command *command)
 {
-    uint8_t flags = gr_field_read_u8(in, 2 * STRICT_PEEKS - 1);
+    uint8_t flags = gr_field_read_u8(in, 2 * STRICT_PUT - 1);
     command->linearizable = true;
     command->bid = flags & STRICT_BID_MASK;
     command->is_urgent = flags & STRICT_URGENT;
     command->peeks = flags & STRICT_PEEKS;
+    command->is_put = flags & STRICT_PUT;
     command->parts = (uint32_t)gr_field_read_varint(in, UINT32_MAX);
+    if (command->is_put)
+        command->request.context = gr_field_read_context(in);
     require(
         in, command->bid <= GR_BID_NEEDED && (!command->peeks || command->kind == GR_COMMAND_LOCK));
 }

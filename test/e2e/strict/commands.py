@@ -41,8 +41,11 @@ def check_contexts(cases: Cases, nodes: Nodes) -> None:
     cases.equal(nodes.ask(2, "GR.GET", "s:put")[1], [b"b"], "GR.PUT makes no siblings")
     block = nodes.ask_each(2, [("MULTI",), ("GR.GET", "s:put"), ("SET", "s:put", "c"), ("GR.GET", "s:put"), ("EXEC",)])
     cases.equal([block[-1][0][1], block[-1][2][1]], [[b"b"], [b"c"]], "GR.GET works inside a block")
-    nodes.ask(3, "GR.DEL", "s:put", block[-1][0][0])
-    cases.equal(nodes.ask(1, "EXISTS", "s:put"), 0, "GR.DEL ignores its outdated context")
+    cases.equal(nodes.ask(3, "GR.DEL", "s:put", block[-1][0][0]),
+                "BADCONTEXT the strict key has changed since this context was issued; read the key again",
+                "GR.DEL with an outdated context is refused")
+    nodes.ask(3, "GR.DEL", "s:put", nodes.ask(2, "GR.GET", "s:put")[0])
+    cases.equal(nodes.ask(1, "EXISTS", "s:put"), 0, "GR.DEL with the present context deletes")
     replies = nodes.ask_each(1, [("HSET", "s:put", "a", 1), ("GR.PUT", "s:put", "", "d"), ("HLEN", "s:put")])
     cases.equal([str(replies[1]).split()[0], replies[2]], ["WRONGTYPE", 1], "GR.PUT replaces no collection")
     cases.equal(nodes.ask(1, "GR.TICKET", "s:put"), "ERR idempotency tokens are not supported for strict keys",

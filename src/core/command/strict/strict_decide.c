@@ -2,6 +2,7 @@
 //
 //   strict_decide-1  An increment writes its sum.
 //   strict_decide-2  A restore or a copy of a string writes only the last sibling, which is the visible one.
+//   strict_decide-3  A put is refused if its context is not empty and misses a value, which cannot stay as a sibling.
 //
 // Owns: nothing.
 #include "core/command/command.h"
@@ -48,10 +49,25 @@ static void restore_visible(struct gr_node *node, struct gr_decision *d)
     d->result.written = false;
 }
 
+// strict_decide-3.
+static bool is_outdated(const struct gr_decision *d)
+{
+    const struct gr_context *context = &d->request->context;
+    for (uint32_t i = 0; i < d->seen->count && !gr_context_empty(context); i++)
+        if (!gr_context_covers(context, &d->seen->sibling[i].dot) &&
+            !gr_sibling_due(&d->seen->sibling[i], d->now))
+            return true;
+    return false;
+}
+
 void gr_strict_decide(struct gr_node *node, struct gr_decision *d)
 {
     const struct gr_request *request = d->request;
     bool updates = request->op == GR_OP_UPDATE;
+    if (updates && is_outdated(d) && GR_RULE(node, STRICT_CONTEXT_IGNORED)) {
+        d->result = (struct gr_result){.outcome = GR_REJECTED, .err = GR_ERR_STRICT_CHANGED};
+        return;
+    }
     if (updates && request->verb == GR_VERB_RESTORE && request->scope.type == GR_TYPE_NONE) {
         restore_visible(node, d);
         return;

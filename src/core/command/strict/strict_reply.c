@@ -64,17 +64,21 @@ void gr_strict_task_reply(
     struct gr_call *call = &strict->task.call;
     strict->task.state = REPLYING;
     strict->wait.done = on_confirmed;
-    gr_timer_set(&node->timers, &call->timer, gr_instant_after(node->now, call->timeout));
+    bool is_timed = strict->task.command.request.timeout.ns > 0;
+    gr_timer_set(&node->timers, &call->timer,
+        gr_instant_after(node->now, is_timed ? call->timeout : gr_term_patience(node, term)));
     gr_term_await(node, term, &strict->wait, writes);
 }
 
 void gr_strict_task_write(struct gr_node *node, struct gr_strict_task *strict, struct gr_term *term,
     const struct gr_record *draft)
 {
-    const struct gr_task *task = &strict->task;
+    struct gr_task *task = &strict->task;
     struct gr_asker later = gr_task_asker(node, task);
-    gr_term_write(
+    uint64_t number = gr_term_write(
         node, term, &task->command.request.key, draft, task->result.written ? &later : NULL);
+    if (task->command.is_put) // strict_request-4
+        task->result.integer = (int64_t)number;
     struct gr_named named = {.key = task->command.request.key,
         .dot.actor = GR_STRICT_ACTOR,
         .id = task->command.request.id};

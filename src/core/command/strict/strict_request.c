@@ -1,10 +1,12 @@
 // Turns the requests of clients for strict keys into commands.
 //
-//   strict_request-1  Every read and write is a command at the coordinator. Quorums, freshness and contexts are
-//       ignored. A put acts like a SET or a delete of a string.
+//   strict_request-1  Every read and write is a command at the coordinator. Quorums and freshness are ignored.
+//       A put acts like a SET or a delete of a string.
 //   strict_request-2  A read asks for the key's state like a lock request, and takes no lock. It shows that state at
 //       the coordinator's time (strict_task-2).
 //   strict_request-3  Writes of closed keys are refused.
+//   strict_request-4  A put keeps its context (strict_decide-3). The integer of its result is the number of its write,
+//       which makes the next context.
 //
 // Owns: the request of a read, in the call's arena.
 #include "core/command/command.h"
@@ -32,11 +34,12 @@ void gr_strict_adapt(const struct gr_node *node, struct gr_request *request)
         request->has_metadata &= !request->remove;
         request->default_ttl_s = request->remove ? 0 : request->default_ttl_s;
         request->scope = (struct gr_scope){0};
+    } else {
+        request->context = GR_CONTEXT_NOTHING;
     }
     request->r = node->config.r;
     request->w = node->config.w;
     request->pr = request->pw = request->dw = 0;
-    request->context = GR_CONTEXT_NOTHING;
     request->freshness = GR_FRESH_QUORUM;
     request->for_context = false;
     if (request->transaction.number == 0)
@@ -96,7 +99,8 @@ bool gr_strict_request_start(struct gr_node *node, const struct gr_asker *asker,
     if (state == GR_PATTERN_OFF || (state == GR_PATTERN_CLOSED && asked->op == GR_OP_GET) ||
         (asked->op == GR_OP_GET && !GR_RULE(node, STRICT_READS_ORDINARY)))
         return false;
-    struct gr_command command = {.kind = GR_COMMAND_RUN, .request = *asked};
+    struct gr_command command = {
+        .kind = GR_COMMAND_RUN, .request = *asked, .is_put = asked->op == GR_OP_PUT};
     struct gr_request *request = &command.request;
     gr_strict_adapt(node, request);
     if (state == GR_PATTERN_CLOSED) { // strict_request-3
