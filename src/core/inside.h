@@ -143,6 +143,7 @@ struct gr_horizon {
     uint64_t has;      // as the next word says, once the write `has_at` is durable; 0: nothing
     uint64_t has_at;
     uint64_t patterns, cutoff; // as in struct gr_word
+    uint64_t risen, risen_at;  // likewise, once the write of that number is synced
     struct gr_timer timer;
 };
 

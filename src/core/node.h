@@ -134,6 +134,7 @@ struct gr_word {
     // Since peer protocol 8 (strict/closing.c).
     uint64_t patterns; // the digest of those that it has saved; 0: there are none
     uint64_t cutoff;   // not 0: no actor above it that the member knows has written a closed key
+    uint64_t risen;    // with a cutoff: its disk has this horizon in all partitions that it owns
 };
 
 enum gr_event_type {

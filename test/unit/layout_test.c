@@ -162,7 +162,7 @@ static void test_words(void **state)
 {
     (void)state;
     struct gr_writer out;
-    struct gr_word said = {1, UINT64_MAX, 3ULL << 32, 4, 0, 0}, read;
+    struct gr_word said = {1, UINT64_MAX, 3ULL << 32, 4, 0, 0, 0}, read;
     gr_writer_init(&out, GR_FACT_BYTES_MAX);
     gr_word_encode(&out, &said);
     assert_int_equal(gr_word_decode(gr_writer_bytes(&out), &read), GR_OK);
@@ -174,6 +174,7 @@ static void test_words(void **state)
     // The fields of strict patterns are optional.
     said.patterns = 5;
     said.cutoff = 6;
+    said.risen = 7;
     gr_writer_clear(&out);
     gr_word_encode(&out, &said);
     assert_int_equal(gr_word_decode(gr_writer_bytes(&out), &read), GR_OK);

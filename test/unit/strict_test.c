@@ -1,6 +1,7 @@
 // Tests the commands on strict keys in a cluster without faults.
 #include <string.h>
 
+#include "core/placement/holder.h"
 #include "test/trio.h"
 
 enum { MEMBERS = 40, PAGE_ROWS = 8, SKEW_MS = 10000, TTL_MS = 5000, QUIET_MS = 20000 };
@@ -244,6 +245,20 @@ static void covers_earlier_actors(void)
     trio_check(gr_node_closing(trio_node(A)).cutoff == HIGH, "the cutoff covers both actors");
 }
 
+// closing-3.
+static void awaits_the_disks(void)
+{
+    trio_pattern("*", GR_PATTERN_CLOSED, 0, "ABC");
+    trio_pass(TTL_MS);
+    trio_horizon();
+    trio_check(gr_node_closing(trio_node(A)).is_ready, "all disks have the horizon");
+    struct gr_word word = trio_node(A)->holding[B].word;
+    word.risen = 0;
+    trio_event(A, (struct gr_event){.type = GR_EVENT_WORD, .peer = B, .word = &word});
+    struct gr_closing_view closing = gr_node_closing(trio_node(A));
+    trio_check(!closing.is_ready && closing.awaits == B, "A waits for the disk of B");
+}
+
 // closing-4.
 static void collects_watermarks(void)
 {
@@ -331,6 +346,7 @@ int main(void)
             {GR_CANARY_STRICT_CONTEXT_IGNORED}},
         {"the cutoff covers earlier actors", covers_earlier_actors, 2,
             {GR_CANARY_STRICT_ACTOR_FORGOTTEN}},
+        {"closing waits for the horizon on disk", awaits_the_disks, 2, {GR_CANARY_NONE}},
         {"owners receive all watermarks first", collects_watermarks, 2,
             {GR_CANARY_STRICT_FLOOR_KEPT}},
         {"a coordinator needs the horizon", needs_the_horizon, 2,

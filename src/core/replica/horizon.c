@@ -162,6 +162,20 @@ static void fold(struct gr_node *node, uint32_t partition, uint64_t number)
     gr_node_emit(node, &(struct gr_effect){.type = GR_EFFECT_WRITE, .write = &write});
 }
 
+// closing-3.
+static uint64_t risen_here(struct gr_node *node)
+{
+    struct gr_horizon *horizon = &node->horizon;
+    uint64_t risen = horizon->cutoff != 0 ? horizon->called : 0;
+    for (uint32_t p = 0; p < node->ring->partitions && risen > 0; p++)
+        if (gr_holder_owns(node, p))
+            risen = GR_MIN(risen, gr_clock_horizon(&node->partition[p].clock));
+    if (risen != horizon->risen)
+        horizon->risen_at = node->writes;
+    horizon->risen = risen;
+    return node->synced >= horizon->risen_at ? risen : 0;
+}
+
 void gr_horizon_look(struct gr_node *node)
 {
     struct gr_horizon *horizon = &node->horizon;
@@ -172,8 +186,8 @@ void gr_horizon_look(struct gr_node *node)
     if (view != horizon->view)
         horizon->has = horizon->compared = 0;
     horizon->view = view;
-    struct gr_word word = {
-        life_of(node), view, done_here(node), 0, horizon->patterns, horizon->cutoff};
+    struct gr_word word = {life_of(node), view, done_here(node), 0, horizon->patterns,
+        horizon->cutoff, risen_here(node)};
     if (said->view == view && said->done == word.done)
         word.has = said->has;
     if (horizon->has > word.has && node->synced >= horizon->has_at)
@@ -195,7 +209,8 @@ void gr_horizon_look(struct gr_node *node)
     }
     for (uint32_t p = 0; p < node->ring->partitions && node->store == GR_OK; p++)
         fold(node, p, least.has);
-    if (word.has < horizon->called && horizon->timer.place == 0)
+    bool may_rise = horizon->cutoff != 0 && word.risen < horizon->called;
+    if ((word.has < horizon->called || may_rise) && horizon->timer.place == 0)
         gr_timer_set(
             &node->timers, &horizon->timer, gr_instant_after(node->now, gr_span_ms(LOOK_MS)));
 }

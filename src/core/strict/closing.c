@@ -7,7 +7,8 @@
 //       of this incarnation and of those in its clocks and hints. A later actor can have a lower one (horizon-7).
 //   closing-2  It reports the cutoff only when each partition that it owns has a state (restart-2).
 //   closing-3  The patterns may become strict when all members have reported on the same patterns, and are complete
-//       up to the highest cutoff (horizon-5).
+//       up to the highest cutoff (horizon-5). Their disks must have that horizon too. After a crash, a partition could
+//       otherwise have no replica that may be read (term-4) until all members complete another round.
 //   closing-4  Before it reports, a member sends the flush watermarks of the partitions that it does not own to their
 //       owners. It would otherwise pass them on when the keys are strict (floors-2).
 //
@@ -113,5 +114,9 @@ struct gr_closing_view gr_node_closing(const struct gr_node *node)
     struct gr_horizon_view horizon = gr_horizon_see(node);
     view.is_ready = horizon.has >= view.cutoff;
     view.awaits = view.is_ready ? GR_AWAITS_NOBODY : horizon.awaits;
+    for (uint16_t m = 0; m < node->ring->member_count && view.is_ready; m++) {
+        view.is_ready = node->ring->member[m].gone || node->holding[m].word.risen >= view.cutoff;
+        view.awaits = view.is_ready ? GR_AWAITS_NOBODY : m;
+    }
     return view;
 }

@@ -219,6 +219,7 @@ void gr_word_encode(struct gr_writer *out, const struct gr_word *word)
     if (word->patterns != 0) {
         gr_write_u64(out, word->patterns);
         gr_write_u64(out, word->cutoff);
+        gr_write_u64(out, word->risen);
     }
     end(out, start);
 }
@@ -233,6 +234,7 @@ enum gr_err gr_word_decode(struct gr_bytes bytes, struct gr_word *ret)
     if (gr_reader_left(&in) > 0) {
         word.patterns = gr_read_u64(&in);
         word.cutoff = gr_read_u64(&in);
+        word.risen = gr_read_u64(&in);
         in.bad |= word.patterns == 0;
     }
     if (!gr_reader_done(&in))
