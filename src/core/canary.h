@@ -490,6 +490,7 @@
     X(STRICT_FLOOR_KEPT, "strict-floor-kept", "unit/strict", "keys become strict although their owners lack a watermark") \
     X(STRICT_CONTEXT_IGNORED, "strict-context-ignored", "unit/strict", "a put replaces a strict value that its context misses") \
     X(STRICT_WIDE_HURRIED, "strict-wide-hurried", "unit/strict_faults", "a term gives slow replicas no further time") \
+    X(STRICT_LIMIT_LATE, "strict-limit-late", "unit/strict", "only the coordinator checks the size of a strict commit") \
     X(STRICT_UNANNOUNCED, "strict-unannounced", "unit/strict_faults sim/strict", "a candidate does not wait for the coordinator") \
     X(STRICT_DUEL, "strict-duel", "unit/strict_faults", "a candidate deposes a coordinator that another voter reaches") \
     X(STRICT_DOUBT_IGNORED, "strict-doubt-ignored", "unit/strict_faults", "a coordinator proposes after a pause without a confirmation") \

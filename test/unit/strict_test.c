@@ -309,6 +309,31 @@ static void limits_a_write(void)
     trio_check(trio_ask_raw(B, word, 3).data[0] == '+', "a value of 2 MiB fits");
 }
 
+// strict_commit-4.
+static void limits_a_block(void)
+{
+    static uint8_t value[GR_STRICT_COMMIT_BYTES_MAX * 3 / 4];
+    struct gr_bytes word[] = {
+        gr_bytes_text("SET"), gr_bytes_text("s{a}1"), gr_bytes(value, sizeof value)};
+    trio_strict("s*");
+    trio_expect(B, "MULTI", "OK");
+    trio_expect(B, "SET ordinary 1", "QUEUED");
+    trio_check(trio_ask_raw(B, word, 3).data[0] == '+', "the first value is queued");
+    word[1] = gr_bytes_text("s{a}2");
+    trio_check(trio_ask_raw(B, word, 3).data[0] == '+', "the second value is queued");
+    trio_expect(B, "EXEC", "-ERR");
+    trio_expect(A, "EXISTS ordinary s{a}1 s{a}2", "0");
+}
+
+static void flushes_in_a_block(void)
+{
+    trio_strict("s*");
+    trio_begin(B, "MULTI\r\nSET s 7\r\nSET b 7\r\nFLUSHDB\r\nINCR s\r\nEXEC");
+    trio_check(strcmp(trio_replies(B, 6), "OK QUEUED QUEUED QUEUED QUEUED [OK OK OK 1]") == 0,
+        "the block succeeds");
+    trio_expect(A, "MGET s b", "[1 nil]");
+}
+
 static void serves_with_fewer_owners(void)
 {
     for (uint8_t owners = 1; owners < TRIO; owners++) {
@@ -353,6 +378,9 @@ int main(void)
             {GR_CANARY_STRICT_HORIZON_IGNORED}},
         {"full disks refuse only new data", respects_the_disk_reserve, 2, {GR_CANARY_NONE}},
         {"a write is limited to 2 MiB", limits_a_write, 2, {GR_CANARY_NONE}},
+        {"a block over that limit writes nothing", limits_a_block, 2,
+            {GR_CANARY_STRICT_LIMIT_LATE}},
+        {"a block can flush its own keys", flushes_in_a_block, 2, {GR_CANARY_NONE}},
         {"below N = 3 every owner is needed", serves_with_fewer_owners, 1, {GR_CANARY_NONE}},
     };
     return trio_tell(stories, GR_COUNT(stories));

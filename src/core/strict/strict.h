@@ -46,6 +46,8 @@ uint64_t gr_term_id(const struct gr_term *term);
 struct gr_dot gr_term_chosen(const struct gr_term *term);
 // A majority of the voters is below the disk reserve.
 bool gr_term_lacks_space(const struct gr_node *node, struct gr_term *term);
+// Writes of that gr_strict_weight may share a commit.
+bool gr_strict_fits(size_t weight);
 // GR_OK if writes of that gr_strict_weight may be added in this step.
 GR_MUST_USE enum gr_err gr_term_admits(const struct gr_term *term, size_t weight);
 // Adds the draft to the next proposal. Commands of that key wait until this replica has it. `later`, which may be

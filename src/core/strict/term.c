@@ -471,10 +471,15 @@ struct gr_dot gr_term_chosen(const struct gr_term *term)
     return (struct gr_dot){GR_STRICT_ACTOR, term->chosen};
 }
 
-enum gr_err gr_term_admits(const struct gr_term *term, size_t weight)
+bool gr_strict_fits(size_t weight)
 {
     enum { FRAMING_BYTES = 64 << 10 }; // so that a value of the largest size fits
-    if (weight > GR_STRICT_COMMIT_BYTES_MAX + FRAMING_BYTES)
+    return weight <= GR_STRICT_COMMIT_BYTES_MAX + FRAMING_BYTES;
+}
+
+enum gr_err gr_term_admits(const struct gr_term *term, size_t weight)
+{
+    if (!gr_strict_fits(weight))
         return GR_ERR_LIMIT_STRICT;
     return term->weight + weight > GR_STRICT_PENDING_BYTES_MAX ? GR_ERR_BUSY : GR_OK;
 }

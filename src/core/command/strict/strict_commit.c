@@ -5,6 +5,7 @@
 //   strict_commit-2  Their locks must all be from the present term. Their writes go into one proposal, and they
 //       share its outcome.
 //   strict_commit-3  A group of transactions shares a commit only if all its keys are in one proposal, or none is.
+//   strict_commit-4  A commit that is too large for one partition is refused before any key is sent.
 //
 // Owns: node->strict_commits.
 #include "core/command/strict/strict_task.h"
@@ -29,6 +30,18 @@ void gr_strict_on_grant(struct gr_node *node, struct gr_transaction *tx, struct 
         gr_transaction_restart_alone(node, tx);
 }
 
+// strict_commit-4.
+static bool do_parts_fit(const struct gr_used_key *first)
+{
+    size_t weight = 0;
+    const struct gr_used_key *key = first;
+    do {
+        weight += key->in_dirty.in ? gr_strict_weight(&key->key, &key->copy.draft.record) : 0;
+        key = key->next_part;
+    } while (key != first);
+    return gr_strict_fits(weight);
+}
+
 enum gr_err gr_strict_link_parts(struct gr_node *node, struct gr_transaction *tx)
 {
     struct gr_used_key **first =
@@ -48,8 +61,12 @@ enum gr_err gr_strict_link_parts(struct gr_node *node, struct gr_transaction *tx
     }
     for (uint32_t i = 0; i < tx->key_count; i++) { // commit-6
         struct gr_used_key *key = tx->key[i];
-        if (key->next_part != NULL)
-            key->last = first[gr_ring_partition(node->ring, key->key.slot)]->last;
+        if (key->next_part == NULL)
+            continue;
+        const struct gr_used_key *head = first[gr_ring_partition(node->ring, key->key.slot)];
+        key->last = head->last;
+        if (key == head && !do_parts_fit(head) && GR_RULE(node, STRICT_LIMIT_LATE))
+            return GR_ERR_LIMIT_STRICT;
     }
     return GR_OK;
 }

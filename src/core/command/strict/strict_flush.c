@@ -5,7 +5,7 @@
 //   strict_flush-2  The flush watermarks follow, for the other keys. They contain no strict dot (flush-5).
 //   strict_flush-3  It is refused while a pattern is closed, and fails if the patterns change meanwhile.
 //
-//   for each pattern: a page of keys -> its deletes -> the next page; then the watermarks
+//   for each bucket: a page of keys -> its deletes -> the next page; then the watermarks
 //
 // Owns: a copy of the patterns, in the call's arena. Limits: about PAGE_KEYS deletes at a time.
 #include "core/command/command.h"
@@ -17,7 +17,7 @@ struct flush {
     struct gr_request request;
     struct gr_patterns patterns;
     gr_request_starter *if_paged;
-    uint32_t at; // the pattern
+    uint32_t at; // the first pattern of the bucket
     gr_cursor cursor;
     uint32_t pending; // deletes, and one while they are being started
     bool has_deleted;
@@ -64,6 +64,23 @@ static void on_deleted(struct gr_node *node, const struct gr_asker *asker,
     one_done(node, flush);
 }
 
+static bool is_selected(const struct gr_patterns *all, const struct gr_key *key)
+{
+    for (uint32_t i = 0; i < all->count; i++)
+        if (gr_pattern_selects(&all->entry[i], key))
+            return true;
+    return false;
+}
+
+// The patterns from `from` to before `to` that have the bucket of the present one.
+static uint32_t count_alike(const struct flush *flush, uint32_t from, uint32_t to)
+{
+    uint32_t count = 0;
+    for (const struct gr_pattern *entry = flush->patterns.entry; from < to; from++)
+        count += gr_bytes_equal(entry[from].bucket, entry[flush->at].bucket);
+    return count;
+}
+
 // strict_flush-1.
 static void on_listed(struct gr_node *node, const struct gr_asker *asker,
     const struct gr_result *result, bool settled)
@@ -73,7 +90,7 @@ static void on_listed(struct gr_node *node, const struct gr_asker *asker,
     flush->err = result->err == GR_ERR_READ_QUORUM ? GR_ERR_STRICT_QUORUM : result->err;
     flush->cursor = result->cursor;
     for (uint32_t i = 0; i < result->key_count && flush->err == GR_OK; i++) {
-        if (!gr_pattern_selects(&flush->patterns.entry[flush->at], &result->key[i]))
+        if (!is_selected(&flush->patterns, &result->key[i]))
             continue;
         struct gr_command command = {.request = {.op = GR_OP_UPDATE,
                                          .verb = GR_VERB_DELETE,
@@ -94,7 +111,7 @@ void gr_strict_flush_timer(struct gr_node *node, struct gr_call *call)
     struct flush *flush = (struct flush *)call;
     struct gr_bytes bucket = flush->request.key.bucket;
     while (flush->at < flush->patterns.count &&
-           (flush->cursor >= GR_CURSOR_END ||
+           (flush->cursor >= GR_CURSOR_END || count_alike(flush, 0, flush->at) > 0 ||
                !gr_pattern_is_flushed(&flush->patterns.entry[flush->at], bucket))) {
         flush->at++;
         flush->cursor = 0;
@@ -111,12 +128,13 @@ void gr_strict_flush_timer(struct gr_node *node, struct gr_call *call)
         gr_flush_start(node, &asker, &flush->request);
     } else {
         const struct gr_pattern *pattern = &flush->patterns.entry[flush->at];
+        bool is_alone = count_alike(flush, flush->at, flush->patterns.count) == 1;
         asker.told = on_listed;
         flush->pending = 1;
         gr_keys_start(node, &asker,
             &(struct gr_request){.op = GR_OP_SCAN,
                 .key.bucket = pattern->bucket,
-                .value = pattern->glob,
+                .value = is_alone ? pattern->glob : gr_bytes_text("*"),
                 .r = node->ring->n / 2 + 1,
                 .lists_expired = true,
                 .cursor = flush->cursor,

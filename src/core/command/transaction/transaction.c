@@ -519,9 +519,10 @@ static bool writes_key(const struct gr_request *request)
     return request->op == GR_OP_PUT || request->op == GR_OP_UPDATE;
 }
 
-static enum gr_round round_before(const struct gr_request *request)
+// lock-1. A flush deletes strict keys by commands, which wait for locks.
+static enum gr_round round_before(const struct gr_transaction *tx, const struct gr_request *request)
 {
-    bool waits = writes_key(request); // lock-1
+    bool waits = writes_key(request) || (request->op == GR_OP_FLUSH && tx->has_strict);
     return request->op == GR_OP_COMMIT || waits ? GR_ROUND_RELEASE : GR_ROUND_KEEP;
 }
 
@@ -596,7 +597,7 @@ static void go_on(struct gr_node *node, struct gr_transaction *tx)
             restart_strictly(tx);
         } else if (!failed && !(barrier->committed && tx->dirty.count == 0)) {
             barrier->committed = true;
-            begin_round(node, tx, round_before(&barrier->request));
+            begin_round(node, tx, round_before(tx, &barrier->request));
         } else if (failed || barrier->request.op == GR_OP_COMMIT) {
             gr_assert(tx->queued == 0);
             end(node, tx, barrier);
