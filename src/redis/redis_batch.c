@@ -135,6 +135,16 @@ GR_REDIS_RUN(unwatch)
 
 // ---- running ---------------------------------------------------------------------------------
 
+// redis_refuse-3.
+static bool watches_ordinary_key(const struct gr_redis *session)
+{
+    for (const struct gr_list_node *at = session->batch.watched.first; at != NULL; at = at->after)
+        if (gr_patterns_state(&session->host.shared->patterns,
+                &((const struct watched *)at)->key) != GR_PATTERN_STRICT)
+            return true;
+    return false;
+}
+
 GR_REDIS_RUN(exec)
 {
     struct gr_redis_batch *batch = &session->batch;
@@ -143,7 +153,7 @@ GR_REDIS_RUN(exec)
         gr_redis_fail(cmd, "ERR EXEC without MULTI");
     else if (batch->wrong)
         gr_redis_fail(cmd, "EXECABORT Transaction discarded because of previous errors.");
-    if (cmd->failed || (batch->watched.count > 0 && !gr_redis_condition(session, cmd)))
+    if (cmd->failed || (watches_ordinary_key(session) && !gr_redis_condition(session, cmd)))
         return;
     tx->key = gr_arena_array(&tx->arena, struct gr_key, batch->watched.count);
     tx->mark = gr_arena_array(&tx->arena, uint64_t, batch->watched.count);

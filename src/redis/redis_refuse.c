@@ -124,7 +124,8 @@ static bool has_only_strict_keys(const struct gr_redis *session, struct gr_redis
 {
     struct gr_redis_places places;
     if (!gr_redis_places(cmd->spec, cmd->arg, cmd->arg_count, &places) || places.count == 0 ||
-        cmd->spec->prepare == gr_redis_prepare_copy) // its target can be in another database
+        (cmd->spec->prepare == gr_redis_prepare_copy &&
+            cmd->arg_count > 3)) // into another database
         return false;
     for (uint32_t i = 0; i < places.count; i++) {
         struct gr_key key = {
