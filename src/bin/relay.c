@@ -67,8 +67,10 @@ int gr_verb_bucket(const struct gr_options *options, int argc, char **argv)
         return gr_complain(
             GR_EXIT_USAGE, "GR.BUCKET USE applies to one connection of a Redis client");
     struct gr_options patient = *options;
-    for (int i = 2; i < argc && options->timeout_ms == 0; i += 2)
-        if (strcasecmp(argv[i], "strict") == 0) // It waits for all members.
-            patient.timeout_ms = 2 * (int64_t)GR_PATTERN_REPLY_MS_MAX;
+    bool is_long = strcasecmp(argv[0], "drop") == 0; // It deletes strict keys one by one.
+    for (int i = 2; i < argc; i += 2)
+        is_long |= strcasecmp(argv[i], "strict") == 0; // It waits for all members.
+    if (is_long && options->timeout_ms == 0)
+        patient.timeout_ms = 2 * (int64_t)GR_PATTERN_REPLY_MS_MAX;
     return gr_ask_relay(&patient, "GR.BUCKET", argc, (const char *const *)argv);
 }

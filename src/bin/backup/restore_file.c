@@ -33,13 +33,12 @@ static int check_entry(void *host, const struct gr_backup_entry *stored)
     const char *why = is_expired ? NULL : gr_target_refuses(&restore->target, &entry);
     restore->keys += !entry.continues;
     restore->expired += !entry.continues && is_expired;
-    if (why == NULL)
+    // No setting raises the limit of strict keys. The loader refuses only that key.
+    if (why == NULL || why == gr_err_info(GR_ERR_LIMIT_STRICT)->text)
         return GR_EXIT_OK;
-    return gr_report(GR_EXIT_ERROR, "cannot restore %s: %s\n  Nothing was written. %s",
-        gr_report_key(entry.bucket, entry.key), why,
-        why == gr_err_info(GR_ERR_LIMIT_STRICT)->text
-            ? "Set the bucket's property strict to false, and restore again."
-            : "Raise the limit with `gramme cluster set`.");
+    return gr_report(GR_EXIT_ERROR,
+        "cannot restore %s: %s\n  Nothing was written. Raise the limit with `gramme cluster set`.",
+        gr_report_key(entry.bucket, entry.key), why);
 }
 
 static int load_entry(void *host, const struct gr_backup_entry *stored)
@@ -173,7 +172,11 @@ static void apply_patterns_of(struct restore *restore, struct gr_bytes bucket)
         }
     }
     const struct gr_reply *reply = NULL;
-    if (gr_target_call(&restore->target, word, count, &reply) == GR_EXIT_OK)
+    bool is_set = gr_target_call(&restore->target, word, count, &reply) == GR_EXIT_OK;
+    for (size_t i = 4; i < count && is_set; i += 2)
+        gr_report(0, "the keys '%s' of bucket '%s' are strict, as in the backup",
+            gr_text_shown(&restore->arena, word[i]), gr_text_shown(&restore->arena, word[2]));
+    if (is_set)
         return;
     restore->loader.totals.refused++;
     gr_report(0, "refused the strict patterns of bucket '%s'; restore again to set them",

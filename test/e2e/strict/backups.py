@@ -31,6 +31,7 @@ def check(cases: Cases, nodes: Nodes) -> None:
         done = single.gramme("restore", backup)
         check_load(cases, single, done, "a restore writes the keys")
         cases.equal([single.patterns(1), single.patterns(1, "all")], [nodes.patterns(1), [b"*"]], "and the patterns")
+        cases.ok("the keys '*' of bucket 'all' are strict" in done.stderr, "which it names", done)
         done = single.gramme("restore", backup, "--replace")
         check_load(cases, single, done, "a restore replaces large strict collections")
         single.ask(1, "FLUSHALL")
@@ -42,5 +43,5 @@ def check(cases: Cases, nodes: Nodes) -> None:
         single.gramme("backup", backup, "--db", "1")
         done = single.gramme("restore", backup, "--db", "1", "--into-db", "0")
         cases.ok(done.returncode == 1 and LIMIT in done.stderr and "s:huge" in done.stderr and
-                 single.ask(1, "GET", "s:small") is None,
-                 "a restore names a string that is too large for a strict key, and writes nothing", done)
+                 single.ask(1, "GET", "s:small") == b"1",
+                 "a restore names a string that is too large for a strict key, and writes the other keys", done)
