@@ -70,7 +70,7 @@ static void on_read(struct gr_node *node, const struct gr_keyop *op, enum gr_err
     struct gr_offer_pages *item = find(x, op->index);
     if (item == NULL)
         return;
-    if (err != GR_OK) {
+    if (err != GR_OK || (item->part == GR_PART_TABLE && op->pages == NULL)) {
         item->ended(node, x, op->index, false);
         return;
     }
