@@ -116,7 +116,8 @@ static void close_gaps(struct gr_node *node, const struct gr_term *term)
     gr_node_emit(node, &(struct gr_effect){.type = GR_EFFECT_WRITE, .write = &write});
 }
 
-// restart-4. The clock covers the numbers that lost stores may have used.
+// restart-4. The clock covers the numbers that lost stores may have used. The random part separates two
+// restarts from the same remains.
 static void skip_numbers(struct gr_node *node, struct gr_term *term)
 {
     struct gr_strict_state *state = &term->state;
@@ -128,9 +129,11 @@ static void skip_numbers(struct gr_node *node, struct gr_term *term)
             pending[kept++] = pending[i];
     state->pending_count = kept;
     uint64_t known = GR_MAX(state->last, gr_voter_summarize(node, term->partition).highest);
+    uint64_t by_time = (uint64_t)GR_MIN(node->wall.ms / 1000, (int64_t)UINT32_MAX)
+                       << BITS_PER_SECOND;
     if (GR_RULE(node, STRICT_NUMBERS_REUSED))
-        state->last = GR_MAX(known + (UINT64_C(1) << GAP_BITS),
-            (uint64_t)GR_MIN(node->wall.ms / 1000, (int64_t)UINT32_MAX) << BITS_PER_SECOND);
+        state->last = GR_MAX(known + (UINT64_C(1) << GAP_BITS), by_time) +
+                      ((term->id & UINT16_MAX) << BITS_PER_SECOND);
     close_gaps(node, term);
 }
 
@@ -145,8 +148,9 @@ enum gr_err gr_restart_make_state(struct gr_node *node, struct gr_term *term)
         gr_restart_set_refusing(node, term->partition, true);
         if (!may_restart(node, term))
             return GR_ERR_STRICT_LOST;
-        if (gr_restart_want_exchange(node, term) || !are_replicas_final(node, term) ||
-            !gr_holder_owns(node, term->partition) || !gr_election_is_fit(node, term->partition, 0))
+        if (node->store != GR_OK || gr_restart_want_exchange(node, term) ||
+            !are_replicas_final(node, term) || !gr_holder_owns(node, term->partition) ||
+            !gr_election_is_fit(node, term->partition, 0))
             return GR_ERR_NOT_COORDINATOR;
         skip_numbers(node, term);
         gr_node_emit(node, &(struct gr_effect){.type = GR_EFFECT_LOG,
