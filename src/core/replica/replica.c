@@ -395,7 +395,7 @@ enum gr_err gr_replica_submit(struct gr_node *node, struct gr_keyop *op)
         gr_replica_read(node, op);
         return GR_OK;
     }
-    if (latch->queue.count >= node->config.latch_queue_max) {
+    if (latch->queue.count >= node->config.latch_queue_max && !op->is_admitted) {
         gr_probe(&node->probes, GR_PROBE_LATCH_FULL);
         gr_keyop_free(node, op);
         return GR_ERR_BUSY;

@@ -263,7 +263,8 @@ struct gr_keyop {
     uint16_t pending_rows; // This many pending rows have been stored.
     uint32_t pending_next; // This is the first element that the pending rows lack.
     bool is_pending;       // The write has a pending row.
-    bool wants_pages;      // A reader needs `pages` to be set while it receives the state.
+    bool is_admitted; // It continues an operation that has had its turn, so a full queue takes it.
+    bool wants_pages; // A reader needs `pages` to be set while it receives the state.
     union {
         const struct gr_pages *pages;
         uint64_t floors; // A CLEAR began its steps with this gr_floor_key_hash.

@@ -180,13 +180,6 @@ static bool is_wanted(struct gr_node *node, const struct gr_keyop *op)
     return find(node, op) != NULL;
 }
 
-static void on_blocked(struct gr_node *node, const struct gr_keyop *op)
-{
-    struct gr_strict_task *strict = find(node, op);
-    if (strict != NULL)
-        strict->task.blocked = op->latch->lock != NULL;
-}
-
 static void on_ended(struct gr_node *node, const struct gr_keyop *op, enum gr_err err, bool durable)
 {
     (void)durable;
@@ -198,7 +191,7 @@ static void on_ended(struct gr_node *node, const struct gr_keyop *op, enum gr_er
 static void enqueue(struct gr_node *node, struct gr_strict_task *strict)
 {
     static const struct gr_keyop_to to_task = {
-        .turn = on_turn, .blocked = on_blocked, .is_wanted = is_wanted, .stored = on_ended};
+        .turn = on_turn, .is_wanted = is_wanted, .stored = on_ended};
     struct gr_task *task = &strict->task;
     struct gr_keyop *op = gr_keyop_new(node, GR_KEYOP_PUT, &task->command.request.key, 0);
     if (op == NULL) {
@@ -212,6 +205,7 @@ static void enqueue(struct gr_node *node, struct gr_strict_task *strict)
     op->owner = task->owner;
     op->has_locks = task->command.has_others;
     op->passes_locks = task->command.peeks && !strict->waits_for_key; // strict_task-4
+    op->is_admitted = task->reads_whole || strict->waits_for_key;
     task->state = QUEUED;
     if (gr_replica_submit(node, op) != GR_OK)
         gr_strict_task_refuse(node, strict, GR_ERR_BUSY);
@@ -285,6 +279,7 @@ void gr_strict_task_start(
     (commits ? gr_strict_commit_add : begin)(node, strict);
 }
 
+// A task that is still queued waits for its key, because a term without a majority would have released that.
 void gr_strict_task_timer(struct gr_node *node, struct gr_call *call)
 {
     struct gr_strict_task *strict = (struct gr_strict_task *)call;
@@ -294,5 +289,5 @@ void gr_strict_task_timer(struct gr_node *node, struct gr_call *call)
         gr_strict_task_give_up(node, strict);
     else
         gr_strict_task_refuse(
-            node, strict, strict->task.blocked ? GR_ERR_KEY_LOCKED : GR_ERR_STRICT_QUORUM);
+            node, strict, strict->task.state == QUEUED ? GR_ERR_KEY_LOCKED : GR_ERR_STRICT_QUORUM);
 }
