@@ -484,13 +484,14 @@
     X(STRICT_VOTER_LEAVES, "strict-voter-leaves", "unit/strict_faults", "a voter leaves before it is replaced") \
     X(STRICT_FOUNDED_BY_FEW, "strict-founded-by-few", "unit/strict_faults sim/strict", "a state is created without the promises of all members") \
     X(STRICT_CLOSED_WRITTEN, "strict-closed-written", "unit/strict", "a closed key takes ordinary writes") \
-    X(STRICT_CLOSED_BY_ONE, "strict-closed-by-one", "unit/strict sim/strict", "a pattern becomes strict before all members have closed it") \
+    X(STRICT_CLOSED_BY_ONE, "strict-closed-by-one", "unit/strict", "a pattern becomes strict before all members have closed it") \
     X(STRICT_ID_OUTDATED, "strict-id-outdated", "unit/strict_faults", "new voters are named by promises of an earlier ring") \
     X(STRICT_ACTOR_FORGOTTEN, "strict-actor-forgotten", "unit/strict", "the cutoff ignores the earlier actors of a node") \
     X(STRICT_FLOOR_KEPT, "strict-floor-kept", "unit/strict", "keys become strict although their owners lack a watermark") \
     X(STRICT_CONTEXT_IGNORED, "strict-context-ignored", "unit/strict", "a put replaces a strict value that its context misses") \
     X(STRICT_WIDE_HURRIED, "strict-wide-hurried", "unit/strict_faults", "a term gives slow replicas no further time") \
     X(STRICT_LIMIT_LATE, "strict-limit-late", "unit/strict", "only the coordinator checks the size of a strict commit") \
+    X(STRICT_GROUP_UNEXPIRED, "strict-group-unexpired", "unit/strict", "a group shows a strict key to units that began after its expiry") \
     X(STRICT_UNANNOUNCED, "strict-unannounced", "unit/strict_faults sim/strict", "a candidate does not wait for the coordinator") \
     X(STRICT_DUEL, "strict-duel", "unit/strict_faults", "a candidate deposes a coordinator that another voter reaches") \
     X(STRICT_DOUBT_IGNORED, "strict-doubt-ignored", "unit/strict_faults", "a coordinator proposes after a pause without a confirmation") \

@@ -309,6 +309,30 @@ static void limits_a_write(void)
     trio_check(trio_ask_raw(B, word, 3).data[0] == '+', "a value of 2 MiB fits");
 }
 
+#define BLOCK "MULTI\r\nSET k 2 XX KEEPTTL\r\nEXEC"
+
+// strict_commit-5. The last block joins a group whose lock was granted before the expiry.
+static void expires_for_a_group(void)
+{
+    enum { SHORT_MS = 5 };
+    trio_strict("*");
+    trio_begin(B, BLOCK); // Contention makes the later blocks form a group.
+    trio_begin(B + TRIO, BLOCK);
+    for (int client = B; client <= B + TRIO; client += TRIO)
+        trio_check(strcmp(trio_replies(client, 3), "OK QUEUED [nil]") == 0, "there is no key");
+    trio_expect(B, "SET k 1 PX 5", "OK");
+    trio_delay(B, true);
+    trio_begin(B, BLOCK);
+    trio_pass(1);
+    trio_pass(2 * (int64_t)SHORT_MS);
+    trio_begin(B + TRIO, BLOCK);
+    trio_pass(1);
+    trio_delay(B, false);
+    trio_deliver_delayed();
+    trio_check(strncmp(trio_replies(B, 3), "OK QUEUED [", 11) == 0, "the first block succeeds");
+    trio_check(strcmp(trio_replies(B + TRIO, 3), "OK QUEUED [nil]") == 0, "the key has expired");
+}
+
 // strict_commit-4.
 static void limits_a_block(void)
 {
@@ -361,6 +385,7 @@ int main(void)
             {GR_CANARY_STRICT_EXPIRY_UNWRITTEN}},
         {"only the coordinator's clock expires a key", expires_by_the_coordinators_clock, 2,
             {GR_CANARY_STRICT_EXPIRES_EARLY}},
+        {"a key expires for a group", expires_for_a_group, 2, {GR_CANARY_STRICT_GROUP_UNEXPIRED}},
         {"an unread key expires", expires_in_the_background, 2, {GR_CANARY_NONE}},
         {"a flush deletes by commands", flushes_by_commands, 2,
             {GR_CANARY_STRICT_FLUSH_UNLISTED, GR_CANARY_STRICT_FLUSH_COVERS}},

@@ -287,6 +287,9 @@ struct gr_unit_outcomes gr_commit_outcomes(
 
 // ---- strict/strict_commit.c ----------------------------------------------------------------------
 
+// The time at which a step sees a strict key whose TTL has passed at `now`.
+struct gr_wall gr_strict_time_of_due(struct gr_node *node, struct gr_transaction *tx,
+    const struct gr_used_key *key, struct gr_wall now);
 // The transaction has got a lock, and has strict keys. `is_first`: it had no lock on that key.
 void gr_strict_on_grant(struct gr_node *node, struct gr_transaction *tx, struct gr_used_key *key,
     const struct gr_lock_grant *grant, bool is_first);

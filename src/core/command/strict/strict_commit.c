@@ -6,6 +6,8 @@
 //       share its outcome.
 //   strict_commit-3  A group of transactions shares a commit only if all its keys are in one proposal, or none is.
 //   strict_commit-4  A commit that is too large for one partition is refused before any key is sent.
+//   strict_commit-5  Only the coordinator expires a key (strict_task-2), so a transaction sees it as it was at the grant.
+//       A group restarts instead, because some of its units may have begun after the expiry.
 //
 // Owns: node->strict_commits.
 #include "core/command/strict/strict_task.h"
@@ -28,6 +30,15 @@ void gr_strict_on_grant(struct gr_node *node, struct gr_transaction *tx, struct 
     }
     if (tx->units > 0 && tx->key[0]->term != key->term) // strict_commit-3
         gr_transaction_restart_alone(node, tx);
+}
+
+// strict_commit-5.
+struct gr_wall gr_strict_time_of_due(struct gr_node *node, struct gr_transaction *tx,
+    const struct gr_used_key *key, struct gr_wall now)
+{
+    if (tx->units > 0 && GR_RULE(node, STRICT_GROUP_UNEXPIRED))
+        gr_transaction_restart_alone(node, tx);
+    return GR_RULE(node, STRICT_EXPIRES_EARLY) ? key->granted : now;
 }
 
 // strict_commit-4.

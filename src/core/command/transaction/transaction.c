@@ -341,8 +341,8 @@ static enum progress run(struct gr_node *node, struct gr_transaction *tx, struct
         gr_transaction_drop_copy(node, tx, key);
     }
     struct gr_wall now = GR_RULE(node, MANY_TIMES) ? tx->tag.time : node->wall; // transaction-2
-    if (key->expires.ms != 0 && now.ms >= key->expires.ms && GR_RULE(node, STRICT_EXPIRES_EARLY))
-        now = key->granted; // strict_task-2
+    if (key->expires.ms != 0 && now.ms >= key->expires.ms)
+        now = gr_strict_time_of_due(node, tx, key, now);
     struct gr_record seen;
     if (key->exceptions != NULL
             ? !gr_exceptions_are_found(node, key, ret_scope)
