@@ -492,6 +492,7 @@
     X(STRICT_WIDE_HURRIED, "strict-wide-hurried", "unit/strict_faults", "a term gives slow replicas no further time") \
     X(STRICT_LIMIT_LATE, "strict-limit-late", "unit/strict", "only the coordinator checks the size of a strict commit") \
     X(STRICT_GROUP_UNEXPIRED, "strict-group-unexpired", "unit/strict", "a group shows a strict key to units that began after its expiry") \
+    X(STRICT_GAPS_UNCHOSEN, "strict-gaps-unchosen", "unit/strict_faults", "a restart closes the gaps before its state is chosen") \
     X(STRICT_UNANNOUNCED, "strict-unannounced", "unit/strict_faults sim/strict", "a candidate does not wait for the coordinator") \
     X(STRICT_DUEL, "strict-duel", "unit/strict_faults", "a candidate deposes a coordinator that another voter reaches") \
     X(STRICT_DOUBT_IGNORED, "strict-doubt-ignored", "unit/strict_faults", "a coordinator proposes after a pause without a confirmation") \

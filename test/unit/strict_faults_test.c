@@ -415,6 +415,35 @@ static void purges_a_lone_ttl(void)
     trio_nothing_is_left("h");
 }
 
+static bool has_proposed;
+
+static bool delay_restart(int from, int to, const struct gr_message *message, size_t size)
+{
+    (void)from, (void)to, (void)size;
+    bool proposes = message->type == GR_MSG_BALLOT && message->ballot->kind == GR_BALLOT_PROPOSE &&
+                    message->partition == partition_of("k");
+    has_proposed |= proposes;
+    return proposes;
+}
+
+// restart-5.
+static void restarts_only_when_chosen(void)
+{
+    lose_two_disks();
+    has_proposed = false;
+    trio_watch(delay_restart);
+    trio_event(A, (struct gr_event){.type = GR_EVENT_ACCEPT_LOSS});
+    for (int ms = 0; ms < PREFERRED_MS && !has_proposed; ms++)
+        trio_pass(1);
+    trio_check(has_proposed, "a new state is proposed");
+    for (int node = A; node < TRIO; node++)
+        trio_check(gr_clock_base(gr_node_clock(trio_node(node), partition_of("k")),
+                       GR_STRICT_ACTOR) < UINT32_MAX,
+            "no clock has its numbers yet");
+    trio_watch(NULL);
+    trio_mend();
+}
+
 int main(void)
 {
     static const struct trio_story stories[] = {
@@ -455,6 +484,8 @@ int main(void)
             {GR_CANARY_STRICT_WIDE_HURRIED}},
         {"the first state needs all members", founds_with_all_members, 2,
             {GR_CANARY_STRICT_FOUNDED_BY_FEW}},
+        {"a restart changes no clock before it is chosen", restarts_only_when_chosen, 2,
+            {GR_CANARY_STRICT_GAPS_UNCHOSEN}},
         {"the operator restarts a partition", restarts_when_asked, 2,
             {GR_CANARY_STRICT_RESTARTS_UNASKED, GR_CANARY_STRICT_NUMBERS_REUSED}},
         {"no ballot precedes the switchover", waits_for_the_switchover, 2, {GR_CANARY_NONE}},

@@ -8,6 +8,8 @@
 //       All replicas must first have the same writes.
 //   restart-4  The new state keeps the pending writes that the replicas lack. Its last number is far above every
 //       number that can have been used. This node's clock closes the gaps, and exchanges spread that.
+//   restart-5  The gaps are closed only when the new state is chosen. A rival's state can have lower numbers, and its
+//       writes would count as deleted.
 //
 // Owns: nothing.
 #include "core/strict/term.h"
@@ -97,10 +99,10 @@ static bool may_restart(struct gr_node *node, const struct gr_term *term)
 }
 
 // restart-4.
-static void close_gaps(struct gr_node *node, const struct gr_term *term)
+static void close_gaps(
+    struct gr_node *node, const struct gr_term *term, const struct gr_strict_state *state)
 {
     struct gr_partition *p = &node->partition[term->partition];
-    const struct gr_strict_state *state = &term->state;
     uint64_t first = 1;
     for (uint32_t i = 0; i <= state->pending_count; i++) {
         uint64_t end = i < state->pending_count ? state->pending[i].number : state->last + 1;
@@ -134,7 +136,21 @@ static void skip_numbers(struct gr_node *node, struct gr_term *term)
     if (GR_RULE(node, STRICT_NUMBERS_REUSED))
         state->last = GR_MAX(known + (UINT64_C(1) << GAP_BITS), by_time) +
                       ((term->id & UINT16_MAX) << BITS_PER_SECOND);
-    close_gaps(node, term);
+    term->has_gaps = GR_RULE(node, STRICT_GAPS_UNCHOSEN);
+    if (!term->has_gaps)
+        close_gaps(node, term, state);
+}
+
+// restart-5.
+bool gr_restart_finish(struct gr_node *node, struct gr_term *term)
+{
+    term->has_gaps = false;
+    if (node->store != GR_OK || !gr_holder_owns(node, term->partition) ||
+        !gr_election_is_fit(node, term->partition, 0))
+        return false;
+    struct gr_strict_state state = gr_delivery_state(node, term);
+    close_gaps(node, term, &state);
+    return true;
 }
 
 enum gr_err gr_restart_make_state(struct gr_node *node, struct gr_term *term)

@@ -58,6 +58,7 @@ struct gr_term {
     uint64_t question;           // the id of the poll, and later of the request for promises
     bool is_opposed;             // A coordinator stays, or a voter has promised a later epoch.
     bool asks_all, lacks_writes; // restart-1
+    bool has_gaps;               // restart-5
     struct gr_epoch epoch;
     uint64_t ring;                // the digest of the one under which it asked for promises
     struct gr_strict_state state; // the highest among the promises, then the latest proposal
@@ -166,6 +167,8 @@ void gr_restart_set_refusing(struct gr_node *node, uint32_t partition, bool is_r
 bool gr_restart_want_exchange(struct gr_node *node, struct gr_term *term);
 // restart-1. The answers to the poll show that no replica will ever have the writes up to that number.
 bool gr_restart_are_lost(const struct gr_node *node, struct gr_term *term, uint64_t settled);
+// restart-5. False: this replica can no longer do that.
+bool gr_restart_finish(struct gr_node *node, struct gr_term *term);
 // All members have promised, and their highest state cannot be adopted. With GR_OK, term->state replaces it.
 GR_MUST_USE enum gr_err gr_restart_make_state(struct gr_node *node, struct gr_term *term);
 
