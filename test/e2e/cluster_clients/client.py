@@ -20,7 +20,7 @@ logging.disable()  # redis-py 4 logs a traceback for every retry
 class Py:
     def __init__(self) -> None:
         from redis.cluster import RedisCluster  # type: ignore[import]
-        self.client = RedisCluster(host="127.0.0.1", port=PORT)
+        self.client: Any = RedisCluster(host="127.0.0.1", port=PORT)
 
     def visit(self) -> int:
         number = next(numbers)

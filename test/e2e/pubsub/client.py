@@ -27,6 +27,8 @@ def exchange(subscriber: Any, publisher: Any) -> list[Any]:
     return seen
 
 
-first, second, cluster = ({"host": "127.0.0.1", "port": int(port), "decode_responses": True} for port in sys.argv[1:])
+nodes: list[dict[str, Any]] = [{"host": "127.0.0.1", "port": int(port), "decode_responses": True}
+                               for port in sys.argv[1:]]
+first, second, cluster = nodes
 print(json.dumps([exchange(redis.Redis(**first), redis.Redis(**second)),
                   exchange(RedisCluster(**cluster), RedisCluster(**cluster))]))

@@ -83,7 +83,8 @@ def check_settings(cases: Cases, nodes: Nodes) -> None:
                                  ("SET", "plain:if", 1, "NX"), ("EVAL", "return 1", 2, "s:if", "plain:if")])
     cases.equal(replies[:2] + ["conditional = refuse" in str(reply) for reply in replies[2:]], [b"OK", 1, True, True],
                 "conditional = refuse applies only to commands with ordinary keys")
-    replies = nodes.ask_each(1, [("WATCH", "s:if"), ("MULTI",), ("SET", "s:if", 2), ("EXEC",), ("COPY", "s:if", "s:if2")])
+    replies = nodes.ask_each(1, [("WATCH", "s:if"), ("MULTI",), ("SET", "s:if", 2), ("EXEC",),
+                                 ("COPY", "s:if", "s:if2")])
     cases.equal(replies[3:], [[b"OK"], 1], "so a block can watch a strict key, and COPY can create one")
     cases.equal(nodes.ask(1, "GR.CLUSTER", "SET", "conditional", "best-effort"), b"OK", "the setting is changed back")
     cases.ok(sum(int(info(nodes.port(node))["gramme_strict_writes_total"]) for node in nodes.nodes) > 0 and
