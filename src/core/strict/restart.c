@@ -142,13 +142,12 @@ static void skip_numbers(struct gr_node *node, struct gr_term *term)
 }
 
 // restart-5.
-bool gr_restart_finish(struct gr_node *node, struct gr_term *term)
+bool gr_restart_finish(struct gr_node *node, struct gr_term *term, struct gr_strict_state state)
 {
     term->has_gaps = false;
     if (node->store != GR_OK || !gr_holder_owns(node, term->partition) ||
         !gr_election_is_fit(node, term->partition, 0))
         return false;
-    struct gr_strict_state state = gr_delivery_state(node, term);
     close_gaps(node, term, &state);
     return true;
 }

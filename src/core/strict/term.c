@@ -382,7 +382,8 @@ static enum gr_err lead(struct gr_node *node, struct gr_term *term)
     enum gr_err err = term->round != 0 ? watch_round(node, term) : GR_OK;
     if (err != GR_OK)
         return err;
-    if (term->has_gaps && term->rounds_done > 0 && !gr_restart_finish(node, term))
+    if (term->has_gaps && term->rounds_done > 0 &&
+        !gr_restart_finish(node, term, gr_delivery_state(node, term)))
         return GR_ERR_NOT_COORDINATOR;
     gr_delivery_go_on(node, term);
     reply(node, term, &term->writers);
