@@ -148,6 +148,7 @@ const struct gr_verb gr_verbs[] = {
         "    gramme bucket list                      List the buckets that have keys\n"
         "    gramme bucket get carts                 Show the properties of a bucket\n"
         "    gramme bucket set carts w 3 ttl 86400   Set properties\n"
+        "    gramme bucket set db1 strict 'lock:*'   Make these keys linearizable\n"
         "    gramme bucket reset carts               Unset all properties\n"
         "    gramme bucket drop carts                Delete all keys and properties",
         ASKING, 1, INT_MAX, gr_verb_bucket},

@@ -248,7 +248,8 @@ static const struct gr_config_text cluster_texts[GR_AGREED_KEYS] = {
             .effect =
                 "Controls conditional writes: `SET NX`, `SETNX`, `MSETNX`, `HSETNX`, "
                 "`ZADD NX`, `RENAMENX`, `COPY` without `REPLACE`, `WATCH`, Lua scripts "
-                "and a compare-and-set over HTTP, including `If-Unmodified-Since`.\n\n"
+                "and a compare-and-set over HTTP, including `If-Unmodified-Since`. It does not "
+                "apply to a command whose keys are all strict.\n\n"
                 "- `best-effort`: the condition is tested at the key's coordinator. Two "
                 "concurrent conditional writes can both succeed during a node failure "
                 "or a network partition.\n"

@@ -35,6 +35,7 @@ NOT_RUN = {
     "upgrade.md: Rolling downgrade": "it needs an older release; test/e2e/rolling covers it",
     "troubleshooting.md: Resolving a stack trace": "it needs systemd; test/proof/packages follows it",
     "troubleshooting.md: Recovery from a full disk": "it needs a file system to fill; test/e2e/reserve covers it",
+    "troubleshooting.md: Recovery of strict keys": "it needs two lost disks; test/e2e/strict covers it",
     "troubleshooting.md: Recovery from clock skew": "it needs a host with a wrong clock; test/e2e/clocks covers it",
 }
 
