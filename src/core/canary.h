@@ -172,6 +172,7 @@
     X(DAMAGE_ONE_PEER, "damage-one-peer", "script/damage_heals sim/keys", "one peer's state makes a damaged partition whole") \
     X(DAMAGE_LACKING, "damage-lacking", "script/damage_lacking", "who lacks what others have counts as having given all") \
     X(DAMAGE_ONCE, "damage-once", "script/damage_again", "a partition that owes is not checked again") \
+    X(DAMAGE_ALONE, "damage-alone", "script/damage_deserted", "the only replica keeps an empty clock after corruption") \
     X(DAMAGE_UNCHECKED, "damage-unchecked", "unit/scrub", "a clock keeps dots that no scrub has checked") \
     X(SUMMARY_UNMERGED, "summary-unmerged", "unit/listing", "one summary of a collection decides whether it is listed") \
     X(SUMMARY_FLUSHED, "summary-flushed", "unit/listing", "a summary counts flushed elements") \
@@ -493,6 +494,8 @@
     X(STRICT_LIMIT_LATE, "strict-limit-late", "unit/strict", "only the coordinator checks the size of a strict commit") \
     X(STRICT_GROUP_UNEXPIRED, "strict-group-unexpired", "unit/strict", "a group shows a strict key to units that began after its expiry") \
     X(STRICT_GAPS_UNCHOSEN, "strict-gaps-unchosen", "unit/strict_faults", "a restart closes the gaps before its state is chosen") \
+    X(STRICT_QUEUE_COUNTED, "strict-queue-counted", "unit/strict_faults", "the wait for a key counts as a search for the coordinator") \
+    X(STRICT_EXCHANGE_WAITS, "strict-exchange-waits", "unit/strict_faults", "survivors wait for an exchange with a silent node") \
     X(STRICT_UNANNOUNCED, "strict-unannounced", "unit/strict_faults sim/strict", "a candidate does not wait for the coordinator") \
     X(STRICT_DUEL, "strict-duel", "unit/strict_faults", "a candidate deposes a coordinator that another voter reaches") \
     X(STRICT_DOUBT_IGNORED, "strict-doubt-ignored", "unit/strict_faults", "a coordinator proposes after a pause without a confirmation") \

@@ -26,6 +26,8 @@
 //       Otherwise the trees would be equal, and no exchange would restore the key.
 //   damage-7  That scrub cannot detect the loss of a record that was written after the clock was reset.
 //       The clock is therefore reset again when the scrub ends.
+//   damage-8  The only replica of a partition gets its old clock back, because no exchange will refill it. The strict
+//       dots stay out, so that the partition refuses strict keys (restart-1).
 //
 //   sound --row unreadable, sums differ, a peer shows what was lost here--> owed, clock empty
 //     ^                                                                 | scrub, exchanges
@@ -190,6 +192,28 @@ static bool are_any(const struct gr_node *node, uint32_t partition, const uint64
     return !needed;
 }
 
+// damage-8.
+static void restore_clock(struct gr_node *node, uint32_t partition)
+{
+    struct gr_partition *p = &node->partition[partition];
+    const struct gr_clock *all = &p->damage->owed;
+    struct gr_clock owed = {.row = gr_arena_array(&node->scratch, struct gr_clock_row, all->count)};
+    for (uint32_t i = 0; i < all->count; i++)
+        if (!gr_actor_is_strict(all->row[i].actor))
+            owed.row[owed.count++] = all->row[i];
+    const struct gr_clock_row **row;
+    uint32_t count =
+        gr_clock_below(&node->scratch, &p->clock, gr_clock_horizon(&owed), owed.count, &row);
+    gr_clock_join(&p->clock, &owed);
+    for (uint32_t i = 0; i < owed.count; i++) {
+        row[count] = gr_clock_row(&p->clock, owed.row[i].actor);
+        count += row[count] != NULL;
+    }
+    emit(node, partition, row, count);
+    if (p->awaited_count > 0)
+        gr_leftover_soon(node, p);
+}
+
 // damage-3.
 static void try_to_pay(struct gr_node *node, uint32_t partition)
 {
@@ -200,12 +224,18 @@ static void try_to_pay(struct gr_node *node, uint32_t partition)
         !(enough || gr_clock_includes(&p->clock, &damage->owed)))
         return;
     gr_assert(!damage->unsummed); // damage-5
+    bool is_alone = are_all(node, partition, (uint64_t[GR_COUNT(damage->heard)]){0}) &&
+                    !gr_clock_includes(&p->clock, &damage->owed);
+    if (is_alone && GR_RULE(node, DAMAGE_ALONE))
+        restore_clock(node, partition);
     free_damage(node, p);
     p->hashed = false;
     emit(node, partition, NULL, 0);
     gr_board_judge(node, partition);
     gr_probe(&node->probes, GR_PROBE_DAMAGE_HEALED);
-    log_line(node, partition, "corruption repaired from the other replicas");
+    log_line(node, partition,
+        is_alone ? "the corrupt records are lost, because there is no other replica"
+                 : "corruption repaired from the other replicas");
 }
 
 bool gr_damage_lacks(const struct gr_node *node, uint32_t partition)
