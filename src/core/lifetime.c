@@ -59,9 +59,15 @@ static void begin_trees(struct gr_node *node)
     }
 }
 
+static bool may_start_for_strict(struct gr_node *node, uint16_t peer, uint32_t partition)
+{
+    gr_exchange_end_stalled(node, partition);
+    return gr_flow_may_start(node, peer, partition);
+}
+
 static bool next_strict_exchange(struct gr_node *node, uint16_t *ret_peer, uint32_t *ret_partition)
 {
-    return gr_upkeep_next_exchange(node, gr_flow_may_start, ret_peer, ret_partition);
+    return gr_upkeep_next_exchange(node, may_start_for_strict, ret_peer, ret_partition);
 }
 
 struct gr_node *gr_node_new(const struct gr_node_config *config)

@@ -33,6 +33,8 @@
 //       already is swept, because the trees would otherwise stay unequal.
 //   exchange-11  An exchange that has copies joins the peer's clock before it sends JOIN. During that
 //       round trip a write could overtake a copy, and the peer takes no more offers afterward.
+//   exchange-12  An exchange that strict keys wait for replaces one whose peer is unreachable, or has owed an answer
+//       for two times write_timeout.
 //
 //   idle -> BEGIN -BEGUN-> leaves -LEAVES-> run of leaves that differ: range, compare -> offer keys
 //     ^                |                      ^------------------- next run --------------'   |
@@ -631,6 +633,19 @@ void gr_exchange_timer(struct gr_node *node, struct gr_exchange *x)
         gr_exchange_expect(node, x);
     else
         end(node, x, GR_ERR_TIMEOUT);
+}
+
+// exchange-12.
+void gr_exchange_end_stalled(struct gr_node *node, uint32_t partition)
+{
+    struct gr_exchange *x = gr_exchange_of(node, partition);
+    if (x == NULL || !GR_RULE(node, STRICT_EXCHANGE_WAITS))
+        return;
+    int64_t early_ns = (GR_EXCHANGE_TIMEOUTS - 2) * node->config.write_timeout.ns;
+    if (!gr_reach_is_reachable(node, x->peer))
+        end(node, x, GR_ERR_UNREACHABLE);
+    else if (node->now.ns >= x->timer.at.ns - early_ns)
+        gr_exchange_timer(node, x);
 }
 
 void gr_exchange_resume(struct gr_node *node, struct gr_exchange *x)

@@ -194,6 +194,8 @@ struct gr_exchange {
 void gr_exchange_start(
     struct gr_node *node, uint16_t peer, uint32_t partition, gr_exchange_ended ended);
 void gr_exchange_timer(struct gr_node *node, struct gr_exchange *x);
+enum { GR_EXCHANGE_TIMEOUTS = 5 }; // An answer may take so many times write_timeout.
+void gr_exchange_end_stalled(struct gr_node *node, uint32_t partition);
 // Continues a paused exchange, as far as flow control allows.
 void gr_exchange_resume(struct gr_node *node, struct gr_exchange *x);
 void gr_exchange_on_link(struct gr_node *node, uint16_t peer, bool up);
@@ -565,9 +567,9 @@ void gr_tidy(struct gr_node *node);
 // Restarts the timeout for the peer's next message in the exchange.
 static inline void gr_exchange_expect(struct gr_node *node, struct gr_exchange *x)
 {
-    enum { ANSWER_TIMEOUTS = 5, QUEUED_BYTES = 64 << 20 };
+    enum { QUEUED_BYTES = 64 << 20 };
     gr_assert(x->state != GR_EXCHANGE_IDLE);
-    struct gr_span span = {node->config.write_timeout.ns * ANSWER_TIMEOUTS};
+    struct gr_span span = {node->config.write_timeout.ns * GR_EXCHANGE_TIMEOUTS};
     uint32_t bandwidth = node->throttle.config.bandwidth;
     if (bandwidth > 0) // the request may wait behind those of other nodes
         span.ns += gr_span_ms(1000).ns * (QUEUED_BYTES / bandwidth);
