@@ -143,19 +143,75 @@ static void skips_a_replica_that_is_behind(void)
     trio_expect(A, "GET k", "2");
 }
 
-// election-5. Each survivor lacks another write.
-static void exchanges_when_all_are_behind(void)
+static void let_each_miss_a_write(void)
 {
+    enum { TRIMMED_MS = 2100 }; // A new coordinator would send a pending write again.
     begin();
     trio_drop(GR_MSG_BEGIN, true);
     for (int node = B; node <= C; node++) {
         trio_cut(node);
         trio_expect(A, "APPEND k x", node == B ? "2" : "3");
+        trio_pass(TRIMMED_MS);
         trio_heal();
     }
+}
+
+// election-5.
+static void exchanges_when_all_are_behind(void)
+{
+    let_each_miss_a_write();
     trio_cut(A);
     trio_drop(GR_MSG_BEGIN, false);
     trio_expect(C, "GET k", "1xx");
+}
+
+// exchange-12. Both survivors have begun an exchange that gets no answer.
+static void ends_stalled_exchanges(void)
+{
+    let_each_miss_a_write();
+    int64_t timeout_ms = trio_config(A)->write_timeout.ns / 1000000, began_ms = trio_ms();
+    trio_repair(B);
+    trio_repair(C);
+    trio_pass(PAUSE_MS);
+    trio_mute(A, true);
+    trio_drop(GR_MSG_BEGIN, false);
+    while (trio_ask(C, "GET k")[0] == '-' && trio_ms() - began_ms < 3 * timeout_ms)
+        continue;
+    trio_check(trio_ms() - began_ms < 3 * timeout_ms, "they do not wait for its timeout");
+    trio_expect(C, "GET k", "1xx");
+    trio_mute(A, false);
+}
+
+static bool has_insisted;
+
+static bool note_insisting(int from, int to, const struct gr_message *message, size_t bytes)
+{
+    (void)from, (void)to, (void)bytes;
+    has_insisted |= message->type == GR_MSG_COMMAND && message->command->insists;
+    return false;
+}
+
+// strict_search-4. B's command waits for a lock at its last choice C, while A takes over.
+static void forgets_the_wait_for_a_key(void)
+{
+    enum { BEFORE_PREFERRED_MS = 9000, WAIT_MS = 1100 };
+    begin();
+    trio_low_space(A, true);
+    trio_low_space(B, true);
+    trio_expect(C, "GET k", "1");
+    trio_check(epochs(C) > 0, "C coordinates");
+    trio_low_space(A, false);
+    trio_low_space(B, false);
+    trio_pass(BEFORE_PREFERRED_MS + WAIT_MS / 2);
+    trio_hold_lock("k", true);
+    has_insisted = false;
+    trio_watch(note_insisting);
+    trio_begin(B, "INCR k");
+    trio_pass(WAIT_MS / 2);
+    trio_expect(A, "GET {k}other", "nil");
+    trio_hold_lock("k", false);
+    trio_expect(B, "", "2");
+    trio_check(!has_insisted, "no command insists");
 }
 
 // voter-3. Only A and B had the second write.
@@ -444,6 +500,37 @@ static void restarts_only_when_chosen(void)
     trio_mend();
 }
 
+static int candidate;
+
+static bool delay_prepare(int from, int to, const struct gr_message *message, size_t size)
+{
+    (void)to, (void)size;
+    bool prepares = message->type == GR_MSG_BALLOT && message->ballot->kind == GR_BALLOT_PREPARE &&
+                    message->partition == partition_of("k");
+    candidate = prepares && candidate < 0 ? from : candidate;
+    return prepares;
+}
+
+// restart-3. The candidate's store fails while it waits for the promises.
+static void restarts_only_with_a_store(void)
+{
+    lose_two_disks();
+    candidate = -1;
+    trio_watch(delay_prepare);
+    trio_event(A, (struct gr_event){.type = GR_EVENT_ACCEPT_LOSS});
+    for (int ms = 0; ms < PREFERRED_MS && candidate < 0; ms++)
+        trio_pass(1);
+    trio_check(candidate == A, "the first owner asks for promises");
+    trio_pass(HALF_DELAY_MS);
+    trio_event(A, (struct gr_event){.type = GR_EVENT_STORE, .status = GR_ERR_IO});
+    trio_pass(TRIO_DELAY_MS);
+    trio_check(gr_node_is_refusing(trio_node(A), partition_of("k")), "it does not restart");
+    trio_watch(NULL);
+    trio_restart(A);
+    trio_mend();
+    trio_expect(B, "INCR k", "2");
+}
+
 int main(void)
 {
     static const struct trio_story stories[] = {
@@ -466,6 +553,10 @@ int main(void)
         {"a replica that is behind is not read", skips_a_replica_that_is_behind, 2,
             {GR_CANARY_STRICT_READS_BEHIND}},
         {"survivors exchange what they lack", exchanges_when_all_are_behind, 2, {GR_CANARY_NONE}},
+        {"survivors end stalled exchanges", ends_stalled_exchanges, 2,
+            {GR_CANARY_STRICT_EXCHANGE_WAITS}},
+        {"a queued command deposes nobody", forgets_the_wait_for_a_key, 2,
+            {GR_CANARY_STRICT_QUEUE_COUNTED}},
         {"a new disk has no vote", gives_a_new_disk_no_vote, 2, {GR_CANARY_STRICT_ID_REUSED}},
         {"an old copy has no vote", gives_an_old_copy_no_vote, 2,
             {GR_CANARY_STRICT_OLD_COPY_VOTES}},
@@ -488,6 +579,7 @@ int main(void)
             {GR_CANARY_STRICT_GAPS_UNCHOSEN}},
         {"the operator restarts a partition", restarts_when_asked, 2,
             {GR_CANARY_STRICT_RESTARTS_UNASKED, GR_CANARY_STRICT_NUMBERS_REUSED}},
+        {"a failed store restarts nothing", restarts_only_with_a_store, 2, {GR_CANARY_NONE}},
         {"no ballot precedes the switchover", waits_for_the_switchover, 2, {GR_CANARY_NONE}},
         {"a new disk overtakes old promises", overtakes_old_promises, 1, {GR_CANARY_NONE}},
         {"a TTL without elements is purged", purges_a_lone_ttl, 1, {GR_CANARY_NONE}},

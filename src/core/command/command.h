@@ -186,6 +186,7 @@ struct gr_strict_search {
     uint8_t refusals;
     bool has_hope, has_full;
     enum gr_err reason;
+    struct gr_instant dequeued; // strict_search-4, or 0
 };
 // The member that comes first, or -1.
 int gr_strict_search_hint(const struct gr_node *node, const struct gr_command *command);
@@ -194,7 +195,7 @@ void gr_strict_search_aim(
     const struct gr_node *node, const struct gr_strict_search *search, struct gr_command *command);
 // True: after that result of the member, the next voter is tried.
 bool gr_strict_search_goes_on(struct gr_node *node, struct gr_strict_search *search,
-    const struct gr_command *command, uint16_t member, const struct gr_result *result);
+    struct gr_command *command, uint16_t member, const struct gr_result *result);
 // No voter is left. With GR_OK, all are tried again at *ret_at.
 GR_MUST_USE enum gr_err gr_strict_search_again(struct gr_node *node,
     struct gr_strict_search *search, const struct gr_call *route, struct gr_command *command,

@@ -6,6 +6,8 @@
 //       after failover_timeout if none was in an election, starting or stopping.
 //   strict_search-3  A sender that avoids a voter needs a coordinator that reaches all of them. Otherwise it only
 //       prefers its first choice. It insists after two times failover_timeout (election-3).
+//   strict_search-4  These times begin again when a coordinator has queued the command, and its term has ended. The
+//       commands of a busy key would otherwise depose each new coordinator.
 //
 // Owns: the hints, in struct gr_coordination.
 #include "core/command/command.h"
@@ -39,7 +41,7 @@ void gr_strict_search_aim(
 }
 
 bool gr_strict_search_goes_on(struct gr_node *node, struct gr_strict_search *search,
-    const struct gr_command *command, uint16_t member, const struct gr_result *result)
+    struct gr_command *command, uint16_t member, const struct gr_result *result)
 {
     enum gr_err err = result->err;
     enum gr_err_class class = gr_err_info(err)->class;
@@ -50,6 +52,10 @@ bool gr_strict_search_goes_on(struct gr_node *node, struct gr_strict_search *sea
         err == GR_ERR_STRICT_QUORUM || err == GR_ERR_STRICT_LOST ||
         ((class == GR_CLASS_OURS || class == GR_CLASS_CORRUPTION) && !result->disk_full);
     if (result->outcome == GR_REJECTED && (is_temporary || is_lasting)) {
+        if (result->reached > 0 && GR_RULE(node, STRICT_QUEUE_COUNTED)) { // strict_search-4
+            *search = (struct gr_strict_search){.dequeued = node->now};
+            command->insists = false;
+        }
         search->refusals++;
         search->has_hope |= is_temporary;
         search->reason = is_lasting && search->reason != GR_ERR_STRICT_LOST ? err : search->reason;
@@ -68,7 +74,8 @@ bool gr_strict_search_goes_on(struct gr_node *node, struct gr_strict_search *sea
 enum gr_err gr_strict_search_again(struct gr_node *node, struct gr_strict_search *search,
     const struct gr_call *route, struct gr_command *command, struct gr_instant *ret_at)
 {
-    int64_t age_ns = node->now.ns - route->begun.ns, failover_ns = node->config.failover_timeout.ns;
+    int64_t age_ns = node->now.ns - GR_MAX(route->begun.ns, search->dequeued.ns);
+    int64_t failover_ns = node->config.failover_timeout.ns;
     bool tries_full = search->has_full && !command->accepts_full; // route-9
     int64_t pause_ns =
         GR_MIN(gr_span_ms(PAUSE_MS_MIN).ns + age_ns / 4, gr_span_ms(PAUSE_MS_MAX).ns);
@@ -78,12 +85,14 @@ enum gr_err gr_strict_search_again(struct gr_node *node, struct gr_strict_search
     if (gr_patterns_state(&node->patterns, &command->request.key) != GR_PATTERN_STRICT)
         return GR_ERR_STRICT_CLOSED;
     bool has_hope = search->has_hope && search->reason != GR_ERR_STRICT_LOST;
-    if (!tries_full && (ret_at->ns >= route->deadline.ns ||
-                           age_ns >= (has_hope ? node->config.write_timeout.ns : failover_ns)))
-        return search->reason != GR_OK ? search->reason : GR_ERR_STRICT_QUORUM;
+    bool is_over = age_ns >= (has_hope ? node->config.write_timeout.ns : failover_ns);
+    if (!tries_full && (is_over || ret_at->ns >= route->deadline.ns))
+        return search->reason != GR_OK               ? search->reason
+               : is_over || search->dequeued.ns == 0 ? GR_ERR_STRICT_QUORUM
+                                                     : GR_ERR_KEY_LOCKED;
     command->accepts_full |= tries_full;
     command->is_urgent = true;
     command->insists = age_ns >= 2 * failover_ns;
-    *search = (struct gr_strict_search){.refusals = 1};
+    *search = (struct gr_strict_search){.refusals = 1, .dequeued = search->dequeued};
     return GR_OK;
 }

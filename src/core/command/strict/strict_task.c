@@ -134,8 +134,11 @@ static struct gr_term *term_of(struct gr_node *node, struct gr_strict_task *stri
         gr_term_serving(node, strict->partition, command->has_lock || command->has_others);
     if (command->has_lock ? gr_strict_task_has_lock(node, strict, term) : term != NULL)
         return term;
-    gr_strict_task_refuse(
-        node, strict, command->has_lock ? GR_ERR_RESTART : GR_ERR_NOT_COORDINATOR);
+    gr_strict_task_finish(node, strict,
+        &(struct gr_result){.outcome = GR_REJECTED,
+            .err = command->has_lock ? GR_ERR_RESTART : GR_ERR_NOT_COORDINATOR,
+            .reached = strict->task.state == QUEUED, // strict_search-4
+            .now = node->wall});
     return NULL;
 }
 
