@@ -108,8 +108,8 @@ static bool load_voter(void *host, struct gr_bytes key, struct gr_bytes value)
     struct load *load = host;
     uint32_t partition;
     struct gr_voter_row row;
-    if (gr_disk_read_voter(key, value, load->arena, &partition, &row) == GR_OK)
-        gr_node_load_voter(load->node, partition, &row);
+    bool is_sound = gr_disk_read_voter(key, value, load->arena, &partition, &row) == GR_OK;
+    gr_node_load_voter(load->node, partition, is_sound ? &row : NULL);
     return true;
 }
 

@@ -84,11 +84,6 @@ static void found(void *host, const struct gr_verify_finding *finding)
     bool stale = finding->kind == GR_VERIFY_DUE_EXTRA || finding->kind == GR_VERIFY_LEFTOVER_EXTRA;
     if (stale && (sim->node[looking->node].ruined_rows >> finding->partition & 1))
         return;
-    // A node that is no voter any more never replaces its corrupt row.
-    if (sim->strict.on && finding->row_key.size > 0 && finding->row_key.data[0] == GR_DISK_VOTER &&
-        (sim->strict.partition[finding->partition % SIM_STRICT_PARTITIONS].harmed >> looking->node &
-            1))
-        return;
     sim_oracle_fail(&sim->oracle, "the store of node %d: partition %u: %s", looking->node,
         finding->partition, gr_verify_text(finding->kind)->what);
 }

@@ -378,7 +378,7 @@ void gr_node_load_hint(struct gr_node *node, const struct gr_hint *hint);
 void gr_node_load_pending(struct gr_node *node, const struct gr_pending_row *row);
 // The store has rows of an old generation.
 void gr_node_load_garbage(struct gr_node *node);
-// Both are borrowed. The host leaves out a voter row that it cannot read.
+// Both are borrowed. `row` is NULL if it is corrupt.
 void gr_node_load_voter(struct gr_node *node, uint32_t partition, const struct gr_voter_row *row);
 void gr_node_load_patterns(struct gr_node *node, const struct gr_patterns *patterns);
 

@@ -14,6 +14,7 @@ struct gr_strict_partition {
     struct gr_term *term;       // or NULL
     struct gr_instant due;      // upkeep-2; 0: no term is wanted
     uint64_t highest_epoch;     // the number of the latest promise that any vote has shown
+    bool is_corrupt;            // the row on the disk (voter-3)
     bool is_refusing;           // restart-1
     bool accepts_loss;          // restart-3
     bool wants_exchange;        // election-5,

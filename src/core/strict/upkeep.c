@@ -64,6 +64,8 @@ static bool reaches_owners(const struct gr_node *node, uint32_t partition)
 static bool look_at(struct gr_node *node, uint32_t partition)
 {
     struct gr_strict_partition *at = &node->strict->partition[partition];
+    if (at->is_corrupt && node->store == GR_OK)
+        gr_voter_forget(node, partition);
     bool has_pending = at->row.state.pending_count > 0;
     bool is_stuck = has_pending && node->now.ns - at->accepted.ns >= gr_span_ms(PENDING_MS).ns;
     if (!is_stuck && !at->is_refusing && !needs_voters(node, partition)) {

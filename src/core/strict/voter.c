@@ -3,8 +3,8 @@
 //   voter-1  It refuses ballots of an epoch below its promise, and keeps the state with the highest version.
 //   voter-2  It syncs its row before it answers a request for a promise or a proposal. It refuses if it has
 //       promised a later epoch meanwhile.
-//   voter-3  A vote belongs to the id of the row. A missing row gets a new id, and so does each row of a store
-//       that is an old copy of itself. The node then has no vote until the voters change (term-7).
+//   voter-3  A vote belongs to the id of the row. A missing or corrupt row gets a new id, and so does each row of a
+//       store that is an old copy of itself. The node then has no vote until the voters change (term-7).
 //
 // Owns: node->strict, the rows, and the answers that wait for the disk. Limits: GR_STRICT_PENDING_BYTES_MAX a row.
 #include "base/hash.h"
@@ -75,6 +75,7 @@ static void write_row(struct gr_node *node, uint32_t partition)
     struct gr_strict_partition *at = gr_strict_of(node, partition);
     if (at->row.id == 0) // voter-3
         at->row.id = GR_RULE(node, STRICT_ID_REUSED) ? gr_strict_new_id(node) : 1;
+    at->is_corrupt = false;
     at->written = ++node->writes;
     struct gr_store_write write = {
         .number = at->written, .partition = partition, .voter = &at->row, .sync = true};
@@ -83,8 +84,11 @@ static void write_row(struct gr_node *node, uint32_t partition)
 
 void gr_node_load_voter(struct gr_node *node, uint32_t partition, const struct gr_voter_row *row)
 {
-    gr_assert(!node->begun && row->id != 0);
+    gr_assert(!node->begun && (row == NULL || row->id != 0));
     struct gr_strict_partition *at = gr_strict_of(node, partition);
+    at->is_corrupt = row == NULL;
+    if (row == NULL)
+        return;
     at->row = *row;
     keep_state(node, at, &row->state);
 }
@@ -92,7 +96,7 @@ void gr_node_load_voter(struct gr_node *node, uint32_t partition, const struct g
 void gr_voter_forget(struct gr_node *node, uint32_t partition)
 {
     struct gr_strict_partition *at = gr_strict_of(node, partition);
-    if (at->row.id == 0 || !GR_RULE(node, STRICT_OLD_COPY_VOTES))
+    if ((at->row.id == 0 && !at->is_corrupt) || !GR_RULE(node, STRICT_OLD_COPY_VOTES))
         return;
     at->row.id = 0;
     write_row(node, partition);

@@ -386,9 +386,10 @@ static void feed_voter(struct gr_node *node, uint32_t partitions, struct gr_byte
 {
     uint32_t partition = 0;
     struct gr_voter_row row;
-    if (gr_disk_read_voter(key, value, arena, &partition, &row) == GR_OK && partition < partitions)
-        gr_node_load_voter(node, partition, &row);
-    else
+    bool is_sound = gr_disk_read_voter(key, value, arena, &partition, &row) == GR_OK;
+    if (partition < partitions)
+        gr_node_load_voter(node, partition, is_sound ? &row : NULL);
+    if (!is_sound || partition >= partitions)
         gr_log(GR_LOG_WARN,
             "a voter row for strict keys is corrupt and is ignored; this node votes "
             "in that partition again once the other owners have admitted it");

@@ -165,7 +165,7 @@ GR_MUST_USE enum gr_err gr_disk_read_floor(
 GR_MUST_USE enum gr_err gr_disk_read_owed(struct gr_bytes row_key, struct gr_bytes value,
     struct gr_arena *arena, uint32_t *ret_partition, struct gr_clock *ret_owed);
 
-// Keys and values are borrowed; arrays are in `arena`.
+// Keys and values are borrowed; arrays are in `arena`. *ret_partition is set for a corrupt value too.
 GR_MUST_USE enum gr_err gr_disk_read_voter(struct gr_bytes row_key, struct gr_bytes value,
     struct gr_arena *arena, uint32_t *ret_partition, struct gr_voter_row *ret);
 

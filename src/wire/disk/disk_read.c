@@ -270,7 +270,8 @@ enum gr_err gr_disk_read_voter(struct gr_bytes row_key, struct gr_bytes value,
     struct gr_reader key = open_key(row_key, GR_DISK_VOTER);
     uint32_t partition = gr_read_u16_big(&key);
     struct gr_bytes content = content_of(row_key, value);
-    if (!gr_reader_done(&key) || content.size == 0 || partition >= GR_PARTITIONS_MAX)
+    *ret_partition = gr_reader_done(&key) ? partition : GR_PARTITIONS_MAX;
+    if (*ret_partition >= GR_PARTITIONS_MAX || content.size == 0)
         return GR_ERR_CORRUPT;
     struct gr_field_in in;
     gr_field_in_init(&in, content, arena, UINT32_MAX);
@@ -279,7 +280,6 @@ enum gr_err gr_disk_read_voter(struct gr_bytes row_key, struct gr_bytes value,
     row.state = gr_field_read_strict_state(&in);
     if (!gr_reader_done(&in.reader) || row.id == 0)
         return GR_ERR_CORRUPT;
-    *ret_partition = partition;
     *ret = row;
     return GR_OK;
 }
