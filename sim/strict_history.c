@@ -240,7 +240,8 @@ static bool search_within(struct search *search, size_t capacity_max)
     }
 }
 
-// Combined increments and the deletes of a flush have no hints. They keep their intervals.
+// Combined increments and the deletes of a flush have no hints. They keep their intervals. The blocks of a group
+// propose in any order, so a second search only leaves out what was never proposed.
 static bool search_with_hints(struct search *search)
 {
     for (struct entry *entry = search->entry; entry < search->entry + search->count; entry++) {
@@ -253,6 +254,7 @@ static bool search_with_hints(struct search *search)
     search->uses_hints = true;
     bool is_found = search_within(search, SEEN_MAX / 8);
     search->uses_hints = false;
+    is_found = is_found || search_within(search, SEEN_MAX / 8);
     for (struct entry *entry = search->entry; entry < search->entry + search->count; entry++)
         entry->ended_ns = entry->op->ended_ns;
     return is_found;
