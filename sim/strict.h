@@ -111,6 +111,7 @@ struct sim_strict {
     bool is_gentle; // nodes restart in turn, and nothing else goes wrong
     bool has_past;  // the keys are first written as ordinary keys
     bool has_drains;
+    bool is_volatile; // partitions restart by themselves, as with the memory engine
     struct gr_random random;
     // strict_clients.c
     struct sim_strict_tag tag[SIM_STRICT_TAGS];

@@ -152,7 +152,8 @@ static void tend_losses(struct sim *sim)
     else if (strict->accepts_ns == 0)
         strict->accepts_ns = sim->now + sim_within(&strict->random, 1, ACCEPT_US_MAX);
     int n = (int)(sim_order(sim) % (uint64_t)sim->node_count);
-    if (refused == 0 || sim->now < strict->accepts_ns || !sim_node_up(sim, n))
+    if (refused == 0 || strict->is_volatile || sim->now < strict->accepts_ns ||
+        !sim_node_up(sim, n))
         return;
     sim_tell(sim, "the operator accepts the loss at node %d", n);
     strict->accepts_ns = sim->now + 1000 * (int64_t)ACCEPT_US_MAX;

@@ -67,6 +67,7 @@ void sim_strict_plan(struct sim *sim)
     strict->is_gentle = below(sim, 16) == 0;
     strict->has_past = below(sim, 2) == 0;
     strict->has_drains = below(sim, 4) == 0;
+    strict->is_volatile = plan->seed % 7 == 3;
     strict->ambushes = !strict->is_gentle && below(sim, 2) == 0 ? 20 + below(sim, 200) : 0;
     if (strict->is_gentle)
         make_gentle(sim);
@@ -83,6 +84,7 @@ void sim_strict_configure(const struct sim *sim, struct gr_node_config *config)
 {
     config->write_elements = gr_node_config_default().write_elements;
     config->lag_interval = gr_span_ms(1000);
+    config->is_volatile = sim->strict.is_volatile;
     if (sim->plan.keys > 0)
         return;
     if (sim->plan.seed % 5 != 0) // Clients wait less, and so ask more.

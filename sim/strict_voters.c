@@ -4,6 +4,7 @@
 //   strict_voters-2  A node refuses a partition only if faults have destroyed the rows of half of its voters, or
 //       every copy of a write that was on a majority of the disks.
 //   strict_voters-3  The numbers of a partition's writes skip ahead only after a refusal that the operator has accepted.
+//       Stores in memory need no operator.
 //   strict_voters-4  In a healthy cluster the voters become the owners, and no write stays pending.
 #include <string.h>
 
@@ -92,7 +93,7 @@ static void note_restart(struct sim *sim, uint32_t number, uint64_t last)
         is_known |= partition->range[i] == last >> RANGE_BITS;
     if (is_known)
         return;
-    if (!partition->is_accepted || !partition->was_refused)
+    if (!sim->strict.is_volatile && (!partition->is_accepted || !partition->was_refused))
         sim_oracle_fail(&sim->oracle, "partition %u restarts by itself", number);
     gr_assert(partition->restarts < SIM_STRICT_RESTARTS_MAX);
     partition->range[partition->restarts] = last >> RANGE_BITS;
