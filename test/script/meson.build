@@ -56,6 +56,7 @@ script_names = [
     'exchange_doubtful',
     'exchange_doubtful_write',
     'exchange_dropped',
+    'exchange_offer_dropped',
     'exchange_horizons',
     'exchange_refused',
     'exchange_served',

@@ -142,6 +142,7 @@ enum applied {
 };
 
 // What is let go takes nothing any more, and what is being dropped is only dropped.
+// The read of an offer can outlast a whole drop.
 static bool admits(const struct gr_node *node, const struct gr_keyop *op)
 {
     bool dropping = node->partition[op->partition].dropping;
@@ -151,7 +152,9 @@ static bool admits(const struct gr_node *node, const struct gr_keyop *op)
         return gr_holder_has(node, op->partition);
     bool write = op->kind == GR_KEYOP_PUT || op->kind == GR_KEYOP_DELTA ||
                  op->kind == GR_KEYOP_REPAIR || op->kind == GR_KEYOP_TIDY;
-    return write && !op->unreadable ? gr_holder_takes(node, op->partition) : !dropping;
+    if (write && !op->unreadable)
+        return gr_holder_takes(node, op->partition);
+    return brings_state(op) ? gr_holder_has(node, op->partition) : !dropping;
 }
 
 // replica-9. A repair that removes nothing could change only the context, which rewrites the value.
