@@ -199,7 +199,7 @@ static void restore_clock(struct gr_node *node, uint32_t partition)
     const struct gr_clock *all = &p->damage->owed;
     struct gr_clock owed = {.row = gr_arena_array(&node->scratch, struct gr_clock_row, all->count)};
     for (uint32_t i = 0; i < all->count; i++)
-        if (!gr_actor_is_strict(all->row[i].actor))
+        if (all->row[i].actor.run != UINT64_MAX) // neither the strict actor nor that of salvage-3
             owed.row[owed.count++] = all->row[i];
     const struct gr_clock_row **row;
     uint32_t count =
@@ -234,7 +234,7 @@ static void try_to_pay(struct gr_node *node, uint32_t partition)
     gr_board_judge(node, partition);
     gr_probe(&node->probes, GR_PROBE_DAMAGE_HEALED);
     log_line(node, partition,
-        is_alone ? "the corrupt records are lost, because there is no other replica"
+        is_alone ? "there is no other replica to repair from, so corrupt records are lost"
                  : "corruption repaired from the other replicas");
 }
 
