@@ -132,6 +132,8 @@ GR_REDIS_RUN(gr_bucket_get)
     bool syncs =
         session->host.agreed(session->host.host, GR_AGREED_DURABILITY) == GR_DURABILITY_COMMIT;
     uint32_t dw = syncs && w <= GR_QUORUM_ALL ? w : 0;
+    uint32_t pr = session->host.agreed(session->host.host, GR_AGREED_PR);
+    uint32_t pw = session->host.agreed(session->host.host, GR_AGREED_PW);
     struct gr_resp resp = gr_redis_reply(session, cmd);
     gr_resp_map(&resp, GR_PROP_COUNT + 1u + named + gr_redis_strict_entries(patterns, name));
     if (named) {
@@ -143,8 +145,8 @@ GR_REDIS_RUN(gr_bucket_get)
         &resp, GR_PROP_R, gr_props_get(props, GR_PROP_R, cluster_quorum(session, GR_AGREED_R, n)));
     reply_quorum(&resp, GR_PROP_W, w);
     reply_quorum(&resp, GR_PROP_RW, gr_props_get(props, GR_PROP_RW, w));
-    reply_quorum(&resp, GR_PROP_PR, gr_props_get(props, GR_PROP_PR, 0));
-    reply_quorum(&resp, GR_PROP_PW, gr_props_get(props, GR_PROP_PW, 0));
+    reply_quorum(&resp, GR_PROP_PR, gr_props_get(props, GR_PROP_PR, pr));
+    reply_quorum(&resp, GR_PROP_PW, gr_props_get(props, GR_PROP_PW, pw));
     reply_quorum(&resp, GR_PROP_DW, gr_props_get(props, GR_PROP_DW, dw));
     reply_flag(&resp, GR_PROP_ALLOW_MULT, !gr_props_keep_latest(props));
     reply_flag(&resp, GR_PROP_LAST_WRITE_WINS, gr_props_get(props, GR_PROP_LAST_WRITE_WINS, false));

@@ -105,6 +105,33 @@ def properties(cases: Cases, demo: Demo) -> None:
                 "DELETE resets the properties to their defaults")
 
 
+def cluster_minimums(cases: Cases, demo: Demo) -> None:
+    def shown(bucket: str) -> list[str]:
+        lines = gramme("bucket", "get", bucket, "--at", demo.at(1)).stdout.splitlines()
+        return [line for line in lines if line.startswith(("pr:", "pw:"))]
+
+    def set_minimums(pr: int, pw: int) -> None:
+        for name, value in (("pr", pr), ("pw", pw)):
+            done = gramme("cluster", "set", name, str(value), "--at", demo.at(1))
+            assert done.returncode == 0, done.stderr
+        for node in (1, 2, 3):
+            web, expected = Web(demo.http_port(node)), {"pr": pr, "pw": pw}
+            cases.eventually(lambda: expected.items() <= web.get("/buckets/plain/props").json()["props"].items(),
+                             f"a bucket without properties has the cluster's pr {pr} and pw {pw} on n{node}")
+
+    set_props(demo, "lower", pw=1)
+    set_minimums(1, 3)
+    cases.equal([shown("plain"), shown("lower")], [["pr: 1", "pw: 3"], ["pr: 1", "pw: 1"]],
+                "gramme bucket get shows the cluster's pr and pw unless the bucket sets its own")
+    demo.tell("kill", "3")
+    for query in ("", "?pw=1"):
+        expect(cases, Web(demo.http_port(1)).put(f"/buckets/lower/keys/k{query}", "v"), 503,
+               f"the cluster's pw is a minimum for {'a request' if query else 'a bucket'}")
+    demo.tell("start", "3")
+    set_minimums(0, 0)
+    expect(cases, Web(demo.http_port(1)).delete("/buckets/lower"), 204, "the bucket is dropped")
+
+
 def without_siblings(cases: Cases, demo: Demo) -> None:
     one, two = Web(demo.http_port(1)), Web(demo.http_port(2))
     for name, value in (("allow_mult", False), ("last_write_wins", True)):
@@ -199,4 +226,4 @@ def key_commands(cases: Cases, demo: Demo) -> None:
         + [tool("get", "saw").returncode], [2, 2, 2, 1, 3], "a wrong selection writes nothing to database 0")
 
 
-PARTS = (listings, key_commands, properties, without_siblings, drops, confined_users)
+PARTS = (listings, key_commands, properties, cluster_minimums, without_siblings, drops, confined_users)
