@@ -237,7 +237,8 @@ bool sim_strict_can_serve(struct sim *sim, unsigned nodes, uint32_t partition)
             !(host->ruined_rows >> partition & 1))
             sound |= owners & 1U << n;
     }
-    return state->next.count == 0 && nodes_of(sim, &state->voters) == owners &&
+    return !state->is_restarting && state->next.count == 0 &&
+           nodes_of(sim, &state->voters) == owners &&
            is_majority(valid_voters(sim, &rows, &state->voters) & sound, sim->ring.n) &&
            have_writes(sim, sound, partition, rows.settled[latest]);
 }
@@ -263,6 +264,8 @@ const char *sim_strict_unsettled(struct sim *sim, int *ret_node, uint32_t *ret_p
             if (state->next.count > 0 || nodes_of(sim, &state->voters) != owners ||
                 valid_voters(sim, &rows, &rows.of[find_latest(sim, &rows)].state.voters) != owners)
                 return "has other voters than the owners of";
+            if (state->is_restarting)
+                return "still restarts";
             if (state->pending_count > 0)
                 return "has pending writes of";
         }

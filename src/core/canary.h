@@ -496,6 +496,7 @@
     X(STRICT_GAPS_UNCHOSEN, "strict-gaps-unchosen", "unit/strict_faults", "a restart closes the gaps before its state is chosen") \
     X(STRICT_QUEUE_COUNTED, "strict-queue-counted", "unit/strict_faults", "the wait for a key counts as a search for the coordinator") \
     X(STRICT_EXCHANGE_WAITS, "strict-exchange-waits", "unit/strict_faults", "survivors wait for an exchange with a silent node") \
+    X(STRICT_RESTART_FORGOTTEN, "strict-restart-forgotten", "unit/strict_faults", "only its first coordinator can finish a restart") \
     X(STRICT_UNANNOUNCED, "strict-unannounced", "unit/strict_faults sim/strict", "a candidate does not wait for the coordinator") \
     X(STRICT_DUEL, "strict-duel", "unit/strict_faults", "a candidate deposes a coordinator that another voter reaches") \
     X(STRICT_DOUBT_IGNORED, "strict-doubt-ignored", "unit/strict_faults", "a coordinator proposes after a pause without a confirmation") \

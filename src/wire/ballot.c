@@ -57,6 +57,7 @@ void gr_field_write_strict_state(struct gr_field_out *out, const struct gr_stric
     write_voters(w, &state->next);
     gr_write_varint(w, state->ring);
     gr_write_varint(w, state->last);
+    gr_write_u8(w, state->is_restarting);
     gr_field_spend(out, state->pending_count);
     gr_write_varint(w, state->pending_count);
     for (uint32_t i = 0; i < state->pending_count; i++) {
@@ -76,6 +77,7 @@ struct gr_strict_state gr_field_read_strict_state(struct gr_field_in *in)
     state.next = read_voters(in);
     state.ring = gr_read_varint(&in->reader);
     state.last = gr_field_read_varint(in, GR_COUNTER_MAX / 2);
+    state.is_restarting = gr_field_read_u8(in, 1);
     state.pending_count = gr_field_read_count(in, WRITE_BYTES_MIN);
     require(in, state.voters.count > 0);
     struct gr_strict_write *write =

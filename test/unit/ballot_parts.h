@@ -30,6 +30,7 @@ static inline const struct gr_strict_state *some_strict_state(
     state->voters = some_voters(random, 1 + gr_random_below(random, GR_REPLICAS_MAX));
     state->next = some_voters(random, some_replicas(random));
     state->ring = some_u64(random);
+    state->is_restarting = some_flag(random);
     state->last = some_counter(random) / 4;
     state->pending_count = (uint32_t)gr_random_below(random, 4);
     struct gr_strict_write *write =
@@ -104,7 +105,8 @@ static inline bool same_strict_state(
         return a == b;
     bool same = gr_epoch_compare(a->epoch, b->epoch) == 0 && a->sequence == b->sequence &&
                 same_voters(&a->voters, &b->voters) && same_voters(&a->next, &b->next) &&
-                a->ring == b->ring && a->last == b->last && a->pending_count == b->pending_count;
+                a->ring == b->ring && a->last == b->last && a->is_restarting == b->is_restarting &&
+                a->pending_count == b->pending_count;
     for (uint32_t i = 0; same && i < a->pending_count; i++)
         same = a->pending[i].number == b->pending[i].number &&
                same_key(&a->pending[i].key, &b->pending[i].key) &&

@@ -500,6 +500,25 @@ static void restarts_only_when_chosen(void)
     trio_mend();
 }
 
+// restart-6. All nodes lose their memory after they have accepted the new state, and before it is known to be chosen.
+static void finishes_an_interrupted_restart(void)
+{
+    lose_two_disks();
+    has_proposed = false;
+    trio_watch(delay_restart);
+    trio_event(A, (struct gr_event){.type = GR_EVENT_ACCEPT_LOSS});
+    for (int ms = 0; ms < PREFERRED_MS && !has_proposed; ms++)
+        trio_pass(1);
+    trio_watch(NULL);
+    trio_drop(GR_MSG_VOTE, true);
+    trio_pass(TRIO_DELAY_MS + HALF_DELAY_MS);
+    for (int node = A; node < TRIO; node++)
+        trio_restart(node);
+    trio_drop(GR_MSG_VOTE, false);
+    trio_mend();
+    trio_expect(B, "INCR k", "2");
+}
+
 static int candidate;
 
 static bool delay_prepare(int from, int to, const struct gr_message *message, size_t size)
@@ -579,6 +598,8 @@ int main(void)
             {GR_CANARY_STRICT_GAPS_UNCHOSEN}},
         {"the operator restarts a partition", restarts_when_asked, 2,
             {GR_CANARY_STRICT_RESTARTS_UNASKED, GR_CANARY_STRICT_NUMBERS_REUSED}},
+        {"another term finishes a restart", finishes_an_interrupted_restart, 2,
+            {GR_CANARY_STRICT_RESTART_FORGOTTEN}},
         {"a failed store restarts nothing", restarts_only_with_a_store, 2, {GR_CANARY_NONE}},
         {"no ballot precedes the switchover", waits_for_the_switchover, 2, {GR_CANARY_NONE}},
         {"a new disk overtakes old promises", overtakes_old_promises, 1, {GR_CANARY_NONE}},

@@ -184,6 +184,8 @@ static enum gr_err check_replica(struct gr_node *node, struct gr_term *term, uin
 static enum gr_err go_on_polling(struct gr_node *node, struct gr_term *term)
 {
     struct poll poll = sum_up(term);
+    if (gr_strict_of(node, term->partition)->row.state.is_restarting)
+        poll.settled = 0; // A row from before the restart can name lost writes.
     int coordinator = gr_epoch_member(node, poll.promised);
     ask(node, term, coordinator);
     if (poll.has_busy) { // election-2
@@ -250,16 +252,19 @@ static enum gr_err go_on_preparing(struct gr_node *node, struct gr_term *term)
 {
     bool wins = gr_electors_have_majority(node, term, &term->state, has_promised) &&
                 !term->lacks_writes && !is_overtaken(term);
-    if ((!wins || term->is_upkeep) && awaits_any(node, term))
+    bool needs_all = !wins || term->state.is_restarting;
+    if ((needs_all || term->is_upkeep) && awaits_any(node, term))
         return GR_OK;
-    if (!wins && !term->asks_all) {
+    if (needs_all && !term->asks_all) {
         term->asks_all = true;
         gr_term_wake(node, term, 0);
         return GR_OK;
     }
     if (!wins && !have_all_promised(node, term) && GR_RULE(node, STRICT_FOUNDED_BY_FEW))
         return GR_ERR_STRICT_QUORUM;
-    enum gr_err err = wins ? GR_OK : gr_restart_make_state(node, term);
+    enum gr_err err = !wins                       ? gr_restart_make_state(node, term)
+                      : term->state.is_restarting ? gr_restart_continue(node, term)
+                                                  : GR_OK;
     if (err == GR_OK)
         term->stage = GR_TERM_RECOVERS;
     return err;

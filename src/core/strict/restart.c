@@ -10,6 +10,8 @@
 //       number that can have been used. This node's clock closes the gaps, and exchanges spread that.
 //   restart-5  The gaps are closed only when the new state is chosen. A rival's state can have lower numbers, and its
 //       writes would count as deleted.
+//   restart-6  The state is marked until all replicas have closed the gaps, and serves no command meanwhile. Any owner
+//       that adopts it continues the restart, without the operator.
 //
 // Owns: nothing.
 #include "core/strict/term.h"
@@ -136,6 +138,7 @@ static void skip_numbers(struct gr_node *node, struct gr_term *term)
     if (GR_RULE(node, STRICT_NUMBERS_REUSED))
         state->last = GR_MAX(known + (UINT64_C(1) << GAP_BITS), by_time) +
                       ((term->id & UINT16_MAX) << BITS_PER_SECOND);
+    state->is_restarting = GR_RULE(node, STRICT_RESTART_FORGOTTEN);
     term->has_gaps = GR_RULE(node, STRICT_GAPS_UNCHOSEN);
     if (!term->has_gaps)
         close_gaps(node, term, state);
@@ -152,6 +155,24 @@ bool gr_restart_finish(struct gr_node *node, struct gr_term *term, struct gr_str
     return true;
 }
 
+// restart-3.
+static bool is_ready(struct gr_node *node, struct gr_term *term)
+{
+    return node->store == GR_OK && !gr_restart_want_exchange(node, term) &&
+           are_replicas_final(node, term) && gr_holder_owns(node, term->partition) &&
+           gr_election_is_fit(node, term->partition, 0);
+}
+
+// restart-6. The last number is in a gap.
+enum gr_err gr_restart_continue(struct gr_node *node, struct gr_term *term)
+{
+    if (!is_ready(node, term))
+        return GR_ERR_NOT_COORDINATOR;
+    term->has_gaps = term->state.is_restarting =
+        gr_elector_of(node, term, node->config.self)->vote.replica.highest < term->state.last;
+    return GR_OK;
+}
+
 enum gr_err gr_restart_make_state(struct gr_node *node, struct gr_term *term)
 {
     struct gr_strict_state *state = &term->state;
@@ -163,9 +184,7 @@ enum gr_err gr_restart_make_state(struct gr_node *node, struct gr_term *term)
         gr_restart_set_refusing(node, term->partition, true);
         if (!may_restart(node, term))
             return GR_ERR_STRICT_LOST;
-        if (node->store != GR_OK || gr_restart_want_exchange(node, term) ||
-            !are_replicas_final(node, term) || !gr_holder_owns(node, term->partition) ||
-            !gr_election_is_fit(node, term->partition, 0))
+        if (!is_ready(node, term))
             return GR_ERR_NOT_COORDINATOR;
         skip_numbers(node, term);
         gr_node_emit(node, &(struct gr_effect){.type = GR_EFFECT_LOG,

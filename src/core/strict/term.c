@@ -389,8 +389,11 @@ static enum gr_err lead(struct gr_node *node, struct gr_term *term)
     reply(node, term, &term->writers);
     reply(node, term, &term->readers);
     gr_delivery_retire(node, term);
-    if (term->stage == GR_TERM_RECOVERS && term->rounds_done > 0 && term->writes.count == 0)
+    if (term->stage == GR_TERM_RECOVERS && term->rounds_done > 0 && term->writes.count == 0) {
+        if (term->state.is_restarting) // restart-6
+            return GR_ERR_NOT_COORDINATOR;
         begin_serving(node, term);
+    }
     for (uint32_t left = term->entering.count;
          term->stage == GR_TERM_SERVES && left > 0 && term->entering.first != NULL; left--)
         gr_strict_wait_end(node, &term->entering, GR_OK);

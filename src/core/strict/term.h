@@ -170,6 +170,8 @@ bool gr_restart_want_exchange(struct gr_node *node, struct gr_term *term);
 bool gr_restart_are_lost(const struct gr_node *node, struct gr_term *term, uint64_t settled);
 // restart-5. False: this replica can no longer do that.
 bool gr_restart_finish(struct gr_node *node, struct gr_term *term, struct gr_strict_state state);
+// restart-6. A majority of the marked term->state has promised. With GR_OK, it is adopted.
+GR_MUST_USE enum gr_err gr_restart_continue(struct gr_node *node, struct gr_term *term);
 // All members have promised, and their highest state cannot be adopted. With GR_OK, term->state replaces it.
 GR_MUST_USE enum gr_err gr_restart_make_state(struct gr_node *node, struct gr_term *term);
 

@@ -1,7 +1,8 @@
 // Starts the terms that no command asks for, and takes the events that concern all partitions.
 //
 //   upkeep-1  A node starts a term if it owns a partition without a state, if the voters in its row are not the
-//       owners, if its row has had pending writes for PENDING_MS, or if the partition refuses. It must reach all owners.
+//       owners, if its row has had pending writes for PENDING_MS, or if the partition refuses or restarts. It must reach
+//       all owners.
 //   upkeep-2  Each owner waits STAGGER_MS longer than the one before, because one term is enough.
 //   upkeep-3  A former owner keeps its replica, and so stays in the cluster, while its row names it as a voter.
 //
@@ -30,7 +31,8 @@ static bool needs_voters(const struct gr_node *node, uint32_t partition)
     if (state->sequence == 0)
         return gr_patterns_horizon(&node->patterns) > 0 ||
                gr_patterns_have(&node->patterns, GR_PATTERN_CLOSED, NULL);
-    bool differs = !is_voter(node, row) || state->next.count > 0 || state->voters.count != ring->n;
+    bool differs = !is_voter(node, row) || state->is_restarting || state->next.count > 0 ||
+                   state->voters.count != ring->n;
     for (uint8_t i = 0; i < ring->n && !differs; i++)
         differs = gr_strict_state_find(
                       state, ring->member[gr_ring_owners(ring, partition)[i]].id) == NULL;

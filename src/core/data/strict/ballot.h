@@ -54,6 +54,7 @@ struct gr_strict_state {
     // The writes that a majority of the replicas may lack, by number. They are borrowed.
     const struct gr_strict_write *pending;
     uint32_t pending_count;
+    bool is_restarting; // restart-6
 };
 
 static inline bool gr_strict_state_is_later(
@@ -66,6 +67,8 @@ static inline bool gr_strict_state_is_later(
 // A majority of the replicas has synced all writes up to this number.
 static inline uint64_t gr_strict_state_settled(const struct gr_strict_state *state)
 {
+    if (state->is_restarting)
+        return 0;
     return state->pending_count > 0 ? state->pending->number - 1 : state->last;
 }
 
