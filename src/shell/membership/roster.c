@@ -17,6 +17,8 @@
 //   roster-5  A node reports a ring only after saving it, so that it does not return to an earlier
 //       one (holder-7). A member that is outside the ring, holds nothing and is down has left for
 //       good or has never joined. Its report under a new ring is not waited for.
+//   roster-6  Neither such a member nor a banned store is a source for a partition that has lost
+//       all its holders (source-1). The owners would wait for it forever.
 //
 // Owns: the ring; the file FACTS. Bounds: GR_MEMBERS_MAX members, GR_FACTS_MAX facts.
 #include <stdio.h>
@@ -378,6 +380,8 @@ static void tell_holds(struct gr_server *server, uint16_t place)
         memcpy(announced->address, holdings.cluster_address, sizeof announced->address);
     if (absent)
         holds.ring = gr_node_ring_digest(server->node);
+    if (absent || (known && !counts)) // roster-6
+        holds.bare_in = server->roster.layout.version;
     if ((known || absent) && !server->roster.is_founding)
         gr_turn_step(server,
             &(struct gr_event){
