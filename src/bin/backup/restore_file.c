@@ -5,7 +5,7 @@
 //   restore_file-2  Without --replace, a bucket gets its properties only if it has none.
 //   restore_file-3  Whatever the backup has besides keys, and the restore does not apply, is named.
 //   restore_file-4  The patterns of strict keys are added after the keys, because ordinary writes are faster and can be
-//       larger.
+//       larger. With --match they are only named, because they would affect other keys.
 #include "base/hash.h"
 #include "bin/backup/transfer.h"
 #include "bin/output.h"
@@ -19,9 +19,9 @@ struct restore {
     struct gr_loader loader;
     struct gr_checkpoint checkpoint;
     struct gr_arena arena;
-    uint64_t id;            // of the backup
-    uint64_t keys, resumed; // keys that were read; that an earlier run has handled
-    uint64_t expired;       // while checking
+    uint64_t id;                 // of the backup
+    uint64_t keys, resumed;      // keys that were read; that an earlier run has handled
+    uint64_t expired, too_large; // while checking
 };
 
 static int check_entry(void *host, const struct gr_backup_entry *stored)
@@ -34,7 +34,12 @@ static int check_entry(void *host, const struct gr_backup_entry *stored)
     restore->keys += !entry.continues;
     restore->expired += !entry.continues && is_expired;
     // No setting raises the limit of strict keys. The loader refuses only that key.
-    if (why == NULL || why == gr_err_info(GR_ERR_LIMIT_STRICT)->text)
+    bool is_too_large = why == gr_err_info(GR_ERR_LIMIT_STRICT)->text;
+    if (is_too_large && restore->options->dry_run) {
+        restore->too_large += !entry.continues;
+        gr_report(0, "cannot restore %s: %s", gr_report_key(entry.bucket, entry.key), why);
+    }
+    if (why == NULL || is_too_large)
         return GR_EXIT_OK;
     return gr_report(GR_EXIT_ERROR,
         "cannot restore %s: %s\n  Nothing was written. Raise the limit with `gramme cluster set`.",
@@ -191,6 +196,10 @@ static void apply_patterns(struct restore *restore)
     size_t count = 0;
     for (struct gr_archive_note note; gr_archive_note_read(&in, &restore->arena, &note);) {
         bool is_new = is_pattern(restore, &note);
+        if (is_new && restore->filter.match != NULL) {
+            gr_report(0, "the backup also has patterns of strict keys, which --match leaves out");
+            return;
+        }
         for (size_t i = 0; i < count && is_new; i++)
             is_new = !gr_bytes_equal(done[i], note.word[1]);
         if (is_new)
@@ -247,9 +256,11 @@ static int run(struct restore *restore)
     code = code != GR_EXIT_OK || !checks ? code : check(restore);
     if (code == GR_EXIT_OK && options->dry_run) {
         const struct gr_total totals[] = {
-            {"loadable", restore->keys - restore->expired}, {"expired", restore->expired}};
+            {"loadable", restore->keys - restore->expired - restore->too_large},
+            {"expired", restore->expired}};
         gr_report_totals(options, stdout, "dry run", totals, GR_COUNT(totals));
-        return gr_backup_verdict(&reader->archive);
+        code = gr_backup_verdict(&reader->archive);
+        return code == GR_EXIT_OK && restore->too_large > 0 ? GR_EXIT_ERROR : code;
     }
     if (code == GR_EXIT_OK && checks && (code = gr_infile_rewind(&restore->in)) == GR_EXIT_OK) {
         gr_archive_deinit(&reader->archive);

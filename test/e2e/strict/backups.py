@@ -28,6 +28,9 @@ def check(cases: Cases, nodes: Nodes) -> None:
     cases.ok(all(done.returncode == 0 for done in made), "a backup and an export read strict keys", made)
     nodes.ask(1, "DEL", "s:wide", "s:many", "s:long")
     with Nodes(1) as single:
+        done = single.gramme("restore", backup, "--match", "nothing")
+        cases.ok(not single.patterns(1) and "which --match leaves out" in done.stderr,
+                 "a restore of some keys names the patterns, and sets none", done)
         done = single.gramme("restore", backup)
         check_load(cases, single, done, "a restore writes the keys")
         cases.equal([single.patterns(1), single.patterns(1, "all")], [nodes.patterns(1), [b"*"]], "and the patterns")
@@ -41,6 +44,9 @@ def check(cases: Cases, nodes: Nodes) -> None:
         commands.check_types(cases, single)
         single.ask_each(1, [("SELECT", 1), ("MSET", "s:huge", "x" * (3 << 20), "s:small", 1)])
         single.gramme("backup", backup, "--db", "1")
+        done = single.gramme("restore", backup, "--db", "1", "--into-db", "0", "--dry-run")
+        cases.ok(done.returncode == 1 and "s:huge" in done.stderr and "1 loadable" in done.stdout,
+                 "a dry run names a string that is too large for a strict key", done)
         done = single.gramme("restore", backup, "--db", "1", "--into-db", "0")
         cases.ok(done.returncode == 1 and LIMIT in done.stderr and "s:huge" in done.stderr and
                  single.ask(1, "GET", "s:small") == b"1",
