@@ -61,7 +61,7 @@ static void begin_trees(struct gr_node *node)
 
 static bool may_start_for_strict(struct gr_node *node, uint16_t peer, uint32_t partition)
 {
-    gr_exchange_end_stalled(node, partition);
+    gr_exchange_end_stalled(node, peer, partition);
     return gr_flow_may_start(node, peer, partition);
 }
 

@@ -34,7 +34,8 @@
 //   exchange-11  An exchange that has copies joins the peer's clock before it sends JOIN. During that
 //       round trip a write could overtake a copy, and the peer takes no more offers afterward.
 //   exchange-12  An exchange that strict keys wait for replaces one whose peer is unreachable, or has owed an answer
-//       for two times write_timeout.
+//       for two times write_timeout. One with the wanted peer is replaced only before its first answer, because a
+//       slow step would otherwise never complete.
 //
 //   idle -> BEGIN -BEGUN-> leaves -LEAVES-> run of leaves that differ: range, compare -> offer keys
 //     ^                |                      ^------------------- next run --------------'   |
@@ -636,7 +637,7 @@ void gr_exchange_timer(struct gr_node *node, struct gr_exchange *x)
 }
 
 // exchange-12.
-void gr_exchange_end_stalled(struct gr_node *node, uint32_t partition)
+void gr_exchange_end_stalled(struct gr_node *node, uint16_t wanted, uint32_t partition)
 {
     struct gr_exchange *x = gr_exchange_of(node, partition);
     if (x == NULL || !GR_RULE(node, STRICT_EXCHANGE_WAITS))
@@ -644,7 +645,8 @@ void gr_exchange_end_stalled(struct gr_node *node, uint32_t partition)
     int64_t early_ns = (GR_EXCHANGE_TIMEOUTS - 2) * node->config.write_timeout.ns;
     if (!gr_reach_is_reachable(node, x->peer))
         end(node, x, GR_ERR_UNREACHABLE);
-    else if (node->now.ns >= x->timer.at.ns - early_ns)
+    else if (node->now.ns >= x->timer.at.ns - early_ns &&
+             (x->peer != wanted || x->state == GR_EXCHANGE_BEGIN))
         gr_exchange_timer(node, x);
 }
 

@@ -195,7 +195,7 @@ void gr_exchange_start(
     struct gr_node *node, uint16_t peer, uint32_t partition, gr_exchange_ended ended);
 void gr_exchange_timer(struct gr_node *node, struct gr_exchange *x);
 enum { GR_EXCHANGE_TIMEOUTS = 5 }; // An answer may take so many times write_timeout.
-void gr_exchange_end_stalled(struct gr_node *node, uint32_t partition);
+void gr_exchange_end_stalled(struct gr_node *node, uint16_t wanted, uint32_t partition);
 // Continues a paused exchange, as far as flow control allows.
 void gr_exchange_resume(struct gr_node *node, struct gr_exchange *x);
 void gr_exchange_on_link(struct gr_node *node, uint16_t peer, bool up);
