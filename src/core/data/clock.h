@@ -42,6 +42,9 @@ struct gr_dot {
     uint64_t counter;
 };
 
+// A salvaged store owes this dot, which no replica has. The horizon never reaches it.
+#define GR_SALVAGE_DOT ((struct gr_dot){{0, UINT64_MAX}, 1})
+
 static inline int gr_actor_compare(struct gr_actor a, struct gr_actor b)
 {
     if (a.store != b.store)

@@ -27,7 +27,8 @@
 //   damage-7  That scrub cannot detect the loss of a record that was written after the clock was reset.
 //       The clock is therefore reset again when the scrub ends.
 //   damage-8  The only replica of a partition gets its old clock back, because no exchange will refill it. The strict
-//       dots stay out, so that the partition refuses strict keys (restart-1).
+//       dots stay out, so that the partition refuses strict keys (restart-1). A salvaged store needs nothing back,
+//       because its records have their own contexts.
 //
 //   sound --row unreadable, sums differ, a peer shows what was lost here--> owed, clock empty
 //     ^                                                                 | scrub, exchanges
@@ -199,7 +200,7 @@ static void restore_clock(struct gr_node *node, uint32_t partition)
     const struct gr_clock *all = &p->damage->owed;
     struct gr_clock owed = {.row = gr_arena_array(&node->scratch, struct gr_clock_row, all->count)};
     for (uint32_t i = 0; i < all->count; i++)
-        if (all->row[i].actor.run != UINT64_MAX) // neither the strict actor nor that of salvage-3
+        if (!gr_actor_is_strict(all->row[i].actor))
             owed.row[owed.count++] = all->row[i];
     const struct gr_clock_row **row;
     uint32_t count =
@@ -225,17 +226,21 @@ static void try_to_pay(struct gr_node *node, uint32_t partition)
         return;
     gr_assert(!damage->unsummed); // damage-5
     bool is_alone = are_all(node, partition, (uint64_t[GR_COUNT(damage->heard)]){0}) &&
+                    !gr_source_lacks(node, partition) &&
                     !gr_clock_includes(&p->clock, &damage->owed);
-    if (is_alone && GR_RULE(node, DAMAGE_ALONE))
+    bool is_salvaged = gr_clock_has(&damage->owed, &GR_SALVAGE_DOT);
+    if (is_alone && !is_salvaged && GR_RULE(node, DAMAGE_ALONE))
         restore_clock(node, partition);
     free_damage(node, p);
     p->hashed = false;
     emit(node, partition, NULL, 0);
     gr_board_judge(node, partition);
     gr_probe(&node->probes, GR_PROBE_DAMAGE_HEALED);
-    log_line(node, partition,
-        is_alone ? "there is no other replica to repair from, so corrupt records are lost"
-                 : "corruption repaired from the other replicas");
+    if (!is_alone)
+        log_line(node, partition, "corruption repaired from the other replicas");
+    else if (!is_salvaged) // The salvage has logged what it could not read.
+        log_line(node, partition,
+            "there is no other replica to repair from, so corrupt records are lost");
 }
 
 bool gr_damage_lacks(const struct gr_node *node, uint32_t partition)

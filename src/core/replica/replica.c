@@ -148,13 +148,11 @@ static bool admits(const struct gr_node *node, const struct gr_keyop *op)
     bool dropping = node->partition[op->partition].dropping;
     if (op->kind == GR_KEYOP_DROP)
         return dropping;
-    if (op->is_pending) // pending_write-3
-        return gr_holder_has(node, op->partition);
+    if (op->is_pending || op->kind == GR_KEYOP_OFFER || op->kind == GR_KEYOP_OFFERED)
+        return gr_holder_has(node, op->partition); // pending_write-3
     bool write = op->kind == GR_KEYOP_PUT || op->kind == GR_KEYOP_DELTA ||
                  op->kind == GR_KEYOP_REPAIR || op->kind == GR_KEYOP_TIDY;
-    if (write && !op->unreadable)
-        return gr_holder_takes(node, op->partition);
-    return brings_state(op) ? gr_holder_has(node, op->partition) : !dropping;
+    return write && !op->unreadable ? gr_holder_takes(node, op->partition) : !dropping;
 }
 
 // replica-9. A repair that removes nothing could change only the context, which rewrites the value.

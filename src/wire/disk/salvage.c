@@ -38,10 +38,9 @@ void gr_salvage_init(struct gr_salvage *salvage, uint32_t partitions)
     size_t bytes = partitions * sizeof(*salvage->partition);
     salvage->partition = gr_hook_memory(NULL, bytes);
     memset(salvage->partition, 0, bytes);
-    // salvage-3. The run number is one that the pruning horizon never reaches.
-    const struct gr_dot nobodys = {{0, UINT64_MAX}, 1};
+    // salvage-3.
     for (uint32_t p = 0; p < partitions; p++)
-        (void)gr_clock_add(&salvage->partition[p].owed, &nobodys);
+        (void)gr_clock_add(&salvage->partition[p].owed, &GR_SALVAGE_DOT);
 }
 
 void gr_salvage_deinit(struct gr_salvage *salvage)
