@@ -27,7 +27,7 @@ static const struct gr_redis_group differences[] = {
         " zincrby "},
     {"In a large key, the chances of two elements [can differ](../collections.md#random-elements).",
         " spop srandmember hrandfield zrandmember "},
-    {"The first lookup in a large key [costs more](../collections.md#cost-of-commands).",
+    {"The first lookup in a large key [costs more](requests.md#cost-of-commands-on-collections).",
         " zrank zrevrank zcount zlexcount "},
     {"Data that is added on the other side of a network partition is not removed.",
         " hdel srem zrem zremrangebyrank zremrangebyscore zremrangebylex lrem ltrim del unlink "},
