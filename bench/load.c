@@ -26,6 +26,8 @@
 //       and no other has: what was acknowledged can be asked for afterwards.
 //   load-7  With --drop-ms the connections act as a pool. An operation that has found no free one for so long
 //       is the error DROPPED.
+//   load-8  A late operation also counts as delayed if it was late only because this program did not send it in
+//       time, although a connection was free.
 //
 // Latency is from just before the write that carries the request to just after the read that
 // carries the end of its reply. All buffers are allocated at the start and never grow.
@@ -63,13 +65,14 @@ enum {
 };
 
 struct sent {
-    int64_t at_ns;
+    int64_t at_ns, delay_ns; // load-8
     uint32_t key;
 };
 
 struct connection {
     struct gr_socket socket; // -1 = lost
     bool wants_out;
+    int64_t freed_ns; // when its window last stopped being full
     // The replies of the first operation that have come: its SET's (load-3), and whether that
     // failed.
     bool is_set_answered, is_set_failed;
@@ -101,7 +104,7 @@ struct load {
     struct connection *connection;
     uint32_t open; // connections
     uint32_t turn; // --rate: the connection that is asked first
-    uint64_t issued, finished, done, absent, late;
+    uint64_t issued, finished, done, absent, late, delayed;
     int64_t begin_ns, end_ns, deadline_ns;
     uint32_t *again; // --fill: keys that are to be asked again (load-1)
     uint32_t again_count;
@@ -238,6 +241,7 @@ static void finish(
         load->done++;
         uint64_t us = (uint64_t)(at_ns - sent->at_ns) / 1000;
         load->late += us > LATE_US;
+        load->delayed += us > LATE_US && us - (uint64_t)sent->delay_ns / 1000 <= LATE_US;
         gr_histogram_add(&load->latency, us);
         gr_seconds_add(&load->seconds, at_ns, us);
         if (load->done_file != NULL)
@@ -247,8 +251,9 @@ static void finish(
     }
     load->finished += !is_repeated;
     load->end_ns = at_ns;
+    if (connection->count-- == load->options.pipeline)
+        connection->freed_ns = at_ns;
     connection->first = (connection->first + 1) % load->options.pipeline;
-    connection->count--;
 }
 
 // The connection is of no more use: all that was out on it is an error (load-1).
@@ -420,8 +425,9 @@ static void top_up(struct load *load, struct connection *connection)
         uint32_t key = is_again ? load->again[--load->again_count] : next_key(load, connection);
         (options->word != NULL ? append_command : append)(load, connection, key);
         uint32_t last = (connection->first + connection->count) % options->pipeline;
+        int64_t from_ns = options->rate > 0 ? due_ns(load) : at_ns;
         connection->sent[last] =
-            (struct sent){.at_ns = options->rate > 0 ? due_ns(load) : at_ns, .key = key};
+            (struct sent){from_ns, at_ns - GR_MAX(from_ns, connection->freed_ns), key};
         connection->count++;
         load->issued += !is_again;
     }
@@ -657,10 +663,12 @@ static void print(const struct load *load)
             ? "{\"op\": \"%s\", \"connections\": %u, \"pipeline\": %u, \"done\": %llu, "
               "\"seconds\": %.3f, \"ops_per_s\": %.0f, \"mean_ms\": %.3f, \"p50_ms\": %.3f, "
               "\"p99_ms\": %.3f, \"p999_ms\": %.3f, \"max_ms\": %.3f, \"absent\": %llu, "
-              "\"late\": %llu, \"load_cpu_us\": %.2f, \"failed\": %llu, \"errors\": {"
+              "\"late\": %llu, \"delayed\": %llu, \"load_cpu_us\": %.2f, "
+              "\"failed\": %llu, \"errors\": {"
             : "%s, %u connections, pipeline %u: "
               "%llu done in %.3f s, %.0f ops/s, mean %.3f, p50 %.3f, p99 %.3f, p99.9 %.3f, "
-              "max %.3f ms, %llu absent, %llu late, own CPU %.2f us/op, errors %llu";
+              "max %.3f ms, %llu absent, %llu late, %llu delayed here, "
+              "own CPU %.2f us/op, errors %llu";
     printf(form,
         options->word != NULL ? "command"
         : options->get        ? "get"
@@ -668,8 +676,8 @@ static void print(const struct load *load)
         options->connections, options->pipeline, (unsigned long long)load->done, seconds, rate,
         (double)load->latency.sum_us / 1000 / (double)GR_MAX(load->done, UINT64_C(1)),
         ms_at(load, 500), ms_at(load, 990), ms_at(load, 999), (double)load->latency.max_us / 1000,
-        (unsigned long long)load->absent, (unsigned long long)load->late, own_cpu_us(load),
-        (unsigned long long)failed);
+        (unsigned long long)load->absent, (unsigned long long)load->late,
+        (unsigned long long)load->delayed, own_cpu_us(load), (unsigned long long)failed);
     for (int i = 0; i < ERROR_WORDS && load->error[i].count > 0; i++) {
         const struct error *error = &load->error[i];
         printf(options->json ? "%s\"%.*s\": %llu" : "%s%.*s %llu",
