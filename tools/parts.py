@@ -166,6 +166,7 @@ TABLE = [
         "bench/recovery {name}"),
     Row(RECOVERIES, "scale", "bench/recovery --timeout 1800 {name}"),
     Row("proof/endurance proof/linearizable", "scale", PROOF),
+    Row("bench/endurance", "bench", "test/proof/endurance"),
 
     # Other systems. These need root.
     Row("proof/packages proof/proxies proof/image", "platforms", PROOF, "e2e platforms", reads="docs"),

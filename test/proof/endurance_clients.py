@@ -17,9 +17,10 @@ from typing import Any
 
 from lib import Resp, RespError
 from machines import connect, credentials
-from racing import Command, checked, errors_in
+from racing import Command, checked, errors_in, fields
 
 IN_TIME_S, TIMEOUT_S, TTL_S = 0.3, 5, 20
+SMALL_BYTES, SMALL_ELEMENTS = 100_000, 1000
 REFUSALS = ("TRYAGAIN", "BUSY", "LOADING", "NOTDONE")
 
 
@@ -39,6 +40,19 @@ class Balancer:
         self.context = ssl.create_default_context(cafile=f"{demo.dir}/n1/data/ca.pem")
         found = credentials(f"{demo.dir}/credentials")
         self.login = found["user"], found["password"]
+        self.impaired: frozenset[int] = frozenset()  # slow nodes that stay in service
+        self.sides: list[set[int]] = []  # while two owners of a key can be missing: the nodes that reach each other
+        self.incomplete: list[str] = []  # the replies with that prefix
+
+    def is_healthy(self, node: int) -> bool:
+        return node in self.nodes - self.impaired
+
+    def lacks_owners(self, side: set[int], keys: Iterable[str]) -> bool:
+        """Fewer than two owners of one of the keys are on that side."""
+        with self.connect(1, 60) as connection:
+            places = checked(connection.read_all([("GR.WHERE", key) for key in keys]))
+        return any(sum(int(fields(owner)[b"node"][1:]) in side for owner in fields(place)[b"nodes"]) < 2
+                   for place in places)
 
     def connect(self, node: int, timeout: float = TIMEOUT_S) -> Resp:
         connection = connect("127.0.0.1", self.demo.port(node), self.context, *self.login)
@@ -46,18 +60,29 @@ class Balancer:
         return connection
 
 
+def keys_of(commands: Iterable[Command]) -> list[str]:
+    return [str(key) for words in commands
+            for key in (words[3:3 + int(str(words[2]))] if words[0] == "EVAL" else words[1:2])]
+
+
 def value_of(name: object, size: int) -> bytes:
     return random.Random(str(name)).randbytes(size)
 
 
 class Client:
-    """Makes `rate` steps per second. Latency counts from the scheduled time of a step."""
+    """Makes `rate` steps per second. Latency counts from the scheduled time of a step.
+
+    A step is `delayed` if it was late only because it began late, for example behind the step before it.
+    """
+    is_small = True
 
     def __init__(self, balancer: Balancer, name: str, rate: float) -> None:
         self.balancer, self.name, self.rate, self.chance = balancer, name, rate, random.Random(name)
         self.connection: Any = None
         self.node = self.steps = 0
         self.counts: collections.Counter[str] = collections.Counter()
+        self.served: collections.Counter[str] = collections.Counter()  # the small requests to healthy nodes
+        self.refusals: list[tuple[str, set[int], list[str]]] = []  # of those, with the side and the keys
         self.wrong: list[str] = []
 
     def step(self) -> None:
@@ -71,11 +96,15 @@ class Client:
         due = time.monotonic()
         while not stop.wait(due - time.monotonic()):
             self.steps += 1
+            began = time.monotonic()
             try:
                 self.step()
-                self.counts["in time" if time.monotonic() - due <= IN_TIME_S else "late"] += 1
+                now = time.monotonic()
+                outcome = "in time" if now - due <= IN_TIME_S else "delayed" if now - began <= IN_TIME_S else "late"
             except (Refused, Indeterminate) as error:
-                self.counts[str(error)] += 1
+                outcome = str(error)
+            self.counts[outcome] += 1
+            self.served[outcome] += self.is_small and self.balancer.is_healthy(self.node)
             due += self.chance.expovariate(self.rate)
         self.disconnect()
 
@@ -102,11 +131,17 @@ class Client:
 
     def call(self, *commands: Command) -> Any:
         """Sends the commands in one pipeline, and returns the last reply."""
+        sides = self.balancer.sides
         replies = self.exchange(lambda connection: connection.ask_all(commands))
         for error in errors_in(replies):
             prefix = str(error).split()[0]
             if prefix not in (*REFUSALS, "INCOMPLETE"):
                 self.wrong.append(f"{commands[0][:2]}: {error}")
+            if prefix == "INCOMPLETE":
+                self.balancer.incomplete.append(f"{time.strftime('%T')} {self.name} on n{self.node}: {error}")
+            if prefix in ("TRYAGAIN", "NOTDONE") and self.is_small and self.balancer.is_healthy(self.node):
+                self.refusals += [(prefix, side, keys_of(commands))
+                                  for side in sides or self.balancer.sides if self.node in side]
             raise Refused(prefix) if prefix in REFUSALS else Indeterminate(prefix)
         return replies[-1]
 
@@ -191,9 +226,11 @@ class Items(Client):
 
 
 class Strings(Items):
+    SMALL_SIZE = SMALL_BYTES
+
     def __init__(self, balancer: Balancer, name: str, rate: float, kept: int, sizes: Sequence[int]) -> None:
         super().__init__(balancer, name, rate, kept)
-        self.sizes = sizes
+        self.sizes, self.is_small = sizes, max(sizes) <= self.SMALL_SIZE
 
     def size(self, item: int) -> int:
         return random.Random(item).choice(self.sizes)
@@ -220,6 +257,7 @@ class Strings(Items):
 
 class WholeSets(Strings):
     """An item is a set that one command creates."""
+    SMALL_SIZE = SMALL_ELEMENTS
 
     def add(self, item: int) -> None:
         self.call(("SADD", f"{self.name}:{item}", *self.expected(item)))
@@ -328,6 +366,23 @@ class Counters(Client):
                 yield f"{key} is {value}, not {self.least[key]} to {self.most[key]}"
 
 
+class StrictCounters(Counters):
+    """Reads and increments strict keys. Each reply must lie between the acknowledged and the possible increments."""
+    PATTERN = "strict-*"
+
+    def step(self) -> None:
+        key, amount = f"{self.name}:{self.chance.randrange(self.KEYS)}", self.chance.randrange(2)
+        self.most[key] += amount
+        try:
+            value = int(self.call(("INCR" if amount else "GET", key)) or 0)
+        except Refused:
+            self.most[key] -= amount
+            raise
+        if not self.least[key] + amount <= value <= self.most[key]:
+            self.wrong.append(f"{key} is {value} on n{self.node}, not {self.least[key] + amount} to {self.most[key]}")
+        self.least[key] = value
+
+
 class Expiring(Client):
     """Each step writes a pipeline of new strings and hashes with a TTL."""
     SCRIPT = f"redis.call('HSET', KEYS[1], 'a', 1, 'b', 2) return redis.call('EXPIRE', KEYS[1], {TTL_S})"
@@ -387,5 +442,7 @@ def all_clients(balancer: Balancer, keys: int) -> list[Client]:
             *(Elements(balancer, kind, 10, 201, 5) for kind in COLLECTIONS),
             *(Elements(balancer, kind, 5, 1, 1000 if kind == "list" else 20_000) for kind in COLLECTIONS),
             *(Counters(balancer, f"counters-{number}", 15) for number in range(4)),
+            *(StrictCounters(balancer, f"strict-{number}", 15) for number in range(3)),
+            Strings(balancer, "strict-strings", 10, 500, (1, 100, 5000)),
             *(Expiring(balancer, f"expiring-{number}", 5) for number in range(3)),
             Publisher(balancer, "publisher", 20), Subscriber(balancer, "subscriber", 2)]
