@@ -410,6 +410,8 @@
     X(DISTANCE_DEMOTES, "distance-demotes", "unit/health", "a distant peer counts as slow") \
     X(HEALTH_ABSOLUTE, "health-absolute", "unit/health", "members are demoted although all are equally slow") \
     X(PAUSE_DEMOTES, "pause-demotes", "unit/health", "a single pause demotes a member") \
+    X(BUSY_IS_SILENT, "busy-is-silent", "unit/health", "a late peer becomes silent although all peers are late") \
+    X(PAUSE_IS_LOAD, "pause-is-load", "unit/health", "the pause of one peer delays the failover from another") \
     X(HEALTH_FLAPS, "health-flaps", "unit/health", "a demoted member returns with its first punctual answer") \
     X(NEVER_OVERDUE, "never-overdue", "unit/health", "claims wait for a rival whose link is far behind") \
     X(BACKLOG_UNBOUNDED, "backlog-unbounded", "unit/health", "every write is queued for a peer whose link is far behind") \

@@ -19,6 +19,9 @@
 //       it. Hints or anti-entropy bring them later, and its link stays usable.
 //   health-7  The route to another site can become longer. While a peer there is demoted, its shortest round trip
 //       is that of the last REROUTE_MS.
+//   health-8  While the other peers have recently answered checks late, a peer gets up to twice failover_timeout more
+//       before it is silent (reach-1). A cluster that is busy everywhere therefore gives up no command in flight. Checks
+//       that waited for a paused node do not count.
 //
 // Owns: node->health, and the struct gr_health of each peer. Limits: a round costs O(members), and checks the
 // suspects and up to twice REFERENCES others.
@@ -36,6 +39,7 @@ enum {
     RELAPSE_MS = 120000,
     OVERDUE_MS = 2000,
     REROUTE_MS = 30000,
+    PEAK_MS = 30000,
     VOTES_MAX = 8,
 };
 
@@ -144,6 +148,19 @@ static void follow_route(struct gr_node *node, uint16_t member)
     health->window_shortest = health->round_trip;
 }
 
+// health-8.
+static void note_peak(struct gr_node *node, struct gr_health *health, struct gr_instant sent)
+{
+    int64_t ns = health->round_trip.ns - health->shortest.ns;
+    if (ns >= node->config.failover_timeout.ns && GR_RULE(node, PAUSE_IS_LOAD))
+        health->resumed = node->now;
+    if (sent.ns < health->resumed.ns ||
+        (ns < health->peak.ns && is_within(node, health->peaked, PEAK_MS)))
+        return;
+    health->peak.ns = ns;
+    health->peaked = node->now;
+}
+
 // An answer also stands for earlier checks, which may have been lost.
 static void on_checked(struct gr_node *node, uint16_t member, const struct gr_message *message)
 {
@@ -159,6 +176,7 @@ static void on_checked(struct gr_node *node, uint16_t member, const struct gr_me
     health->store.ns = 1000 * (int64_t)message->check.store_us;
     follow_route(node, member);
     note_shortest(node, member, health->round_trip);
+    note_peak(node, health, sent);
 }
 
 void gr_health_on_message(struct gr_node *node, uint16_t member, const struct gr_message *message)
@@ -356,6 +374,20 @@ bool gr_health_timer(struct gr_node *node)
 bool gr_health_is_awaited(const struct gr_node *node, uint16_t member)
 {
     return gr_reach_is_reachable(node, member) && !node->peer[member].health.is_overdue;
+}
+
+struct gr_span gr_health_grace(const struct gr_node *node, uint16_t member)
+{
+    int64_t late[2 * REFERENCES];
+    int count = 0;
+    for (uint16_t other = 0; other < node->ring->member_count && count < 2 * REFERENCES; other++) {
+        const struct gr_health *health = &node->peer[other].health;
+        if (other != member && is_within(node, health->peaked, PEAK_MS))
+            late[count++] = GR_MAX(health->peak.ns - link_floor_ns(node, health), 0);
+    }
+    int64_t ns = count > 0 && GR_RULE(node, BUSY_IS_SILENT) ? FACTOR * median_of(late, count) : 0;
+    gr_assert(ns >= 0);
+    return (struct gr_span){GR_MIN(ns, 2 * node->config.failover_timeout.ns)};
 }
 
 bool gr_health_is_backlogged(const struct gr_node *node, uint16_t member)

@@ -21,6 +21,9 @@ struct gr_health {
     struct gr_span shortest;    // of all answers on this link; 0: none has come
     struct gr_instant window;   // health-7: when the current period began; 0: there is none
     struct gr_span window_shortest;
+    struct gr_span peak; // health-8: the most by which a round trip has exceeded the shortest one
+    struct gr_instant peaked;  // when that was
+    struct gr_instant resumed; // when a check was last answered after a pause
 };
 
 // Times one operation of the store at a time.
@@ -38,6 +41,8 @@ struct gr_health_state {
 
 // It is reachable and not overdue. A request waits for such a member even if its quorum does not need it.
 bool gr_health_is_awaited(const struct gr_node *node, uint16_t member);
+// health-8. How much longer than usual the peer may leave a ping unanswered.
+struct gr_span gr_health_grace(const struct gr_node *node, uint16_t member);
 // health-6. A write for this peer is sent only if its quorum needs it.
 bool gr_health_is_backlogged(const struct gr_node *node, uint16_t member);
 // put-7. A change of the owner that counts can repeat a sum, so a slow link is avoided only if it is overdue.

@@ -5,7 +5,7 @@
 //
 //   reach-1  A peer is silent once it has answered nothing for failover_timeout after a ping, or
 //       twice as long if it is at another site. Time during which this node did not run does not
-//       count (node-6). Any answer ends the silence.
+//       count (node-6). A busy cluster extends the limit (health-8). Any answer ends the silence.
 //   reach-2  Only answers count as signs of life. A peer that sends requests may not receive any.
 //   reach-3  A command is sent only to a peer that has answered recently. Otherwise it waits for
 //       the answer to a ping, so that it can still go to another node. A peer at another site is
@@ -215,17 +215,17 @@ bool gr_reach_all_told(const struct gr_node *node)
 }
 
 // reach-1.
-static bool is_overdue(
-    const struct gr_node *node, const struct gr_peer *peer, struct gr_instant asked)
+static bool is_overdue(const struct gr_node *node, uint16_t member, struct gr_instant asked)
 {
-    int64_t since = GR_MAX(asked.ns, node->back.ns);
-    return node->now.ns - since >= (peer->far ? 2 : 1) * node->config.failover_timeout.ns;
+    int64_t limit_ns = (node->peer[member].far ? 2 : 1) * node->config.failover_timeout.ns;
+    int64_t over_ns = node->now.ns - GR_MAX(asked.ns, node->back.ns) - limit_ns;
+    return over_ns >= 0 && over_ns >= gr_health_grace(node, member).ns;
 }
 
 bool gr_reach_is_slow(const struct gr_node *node, uint16_t member, struct gr_instant asked)
 {
     const struct gr_peer *peer = &node->peer[member];
-    return is_on_probation(node, peer) && is_overdue(node, peer, asked);
+    return is_on_probation(node, peer) && is_overdue(node, member, asked);
 }
 
 enum gr_reach_change gr_reach_look(struct gr_node *node, uint16_t member)
@@ -236,7 +236,7 @@ enum gr_reach_change gr_reach_look(struct gr_node *node, uint16_t member)
     gr_assert(peer->pinging || !peer->silent);
     enum gr_reach_change change = peer->returned ? GR_REACH_BACK : GR_REACH_SAME;
     peer->returned = false;
-    if (!peer->silent && peer->pinging && is_overdue(node, peer, peer->pinged)) {
+    if (!peer->silent && peer->pinging && is_overdue(node, member, peer->pinged)) {
         gr_probe(&node->probes, GR_PROBE_PEER_SILENT);
         gr_health_suspect(node, member);
         peer->silent = true;

@@ -179,6 +179,58 @@ static void one_pause_demotes_nobody(void)
     trio_check(demoted + load(3000, false).demoted == 0, "nobody is demoted");
 }
 
+// How long B takes to find A silent, while a command waits for it.
+static int64_t failover_ms(void)
+{
+    trio_ask(B, "INCR k");
+    trio_mute(A, true);
+    int64_t began = trio_ms();
+    trio_begin(B, "INCR k");
+    while (gr_reach_is_reachable(trio_node(B), A) && trio_ms() - began < SETTLE_MS)
+        trio_pass(1);
+    int64_t ms = trio_ms() - began;
+    trio_ask(B, "%s", "");
+    return ms;
+}
+
+// core/health-8. The round trips of B grow by a random time, and then one to A exceeds failover_timeout.
+static void a_busy_cluster_gives_up_no_command(void)
+{
+    struct gr_random random;
+    gr_random_init(&random, 1);
+    load(1000, false);
+    for (int round = 0; round < 8; round++) {
+        int64_t ms = 50 + (int64_t)gr_random_below(&random, 30);
+        trio_slow(B, (struct trio_slowness){.distance_ms = ms});
+        load(2000, false);
+        trio_ask(B, "INCR k");
+        trio_slow(B, (struct trio_slowness){.distance_ms = 130 + ms / 2});
+        trio_check(trio_ask(B, "INCR k")[0] != '-', "the command succeeds");
+        trio_check(trio_reached(B, GR_PROBE_PEER_SILENT) == 0, "no peer is silent");
+    }
+    trio_slow(B, healthy);
+    trio_pass(1000);
+    trio_check(failover_ms() <= 800, "the wait for a frozen node stays bounded");
+    trio_mute(A, false);
+    load(RETURN_MS, false);
+    trio_check(failover_ms() <= SLA_MS, "the usual limit returns");
+}
+
+// core/health-8.
+static void a_pause_delays_no_later_failover(void)
+{
+    enum { PERIOD_MS = 2000 };
+    trio_pass(PERIOD_MS - trio_ms() % PERIOD_MS);
+    trio_slow(C, (struct trio_slowness){.period_ms = PERIOD_MS});
+    while (trio_ms() % PERIOD_MS < PERIOD_MS - 100) {
+        trio_ask(B, "SET k 1");
+        trio_pass(20);
+    }
+    trio_pass(150);
+    trio_slow(C, healthy);
+    trio_check(trio_sent(GR_MSG_CHECK) > 0 && failover_ms() <= SLA_MS, "the failover is prompt");
+}
+
 static bool has_one_winner(int round)
 {
     char command[32];
@@ -423,6 +475,10 @@ int main(void)
         {"general slowness demotes nobody", general_slowness_demotes_nobody, 2,
             {GR_CANARY_HEALTH_ABSOLUTE}},
         {"one pause demotes nobody", one_pause_demotes_nobody, 2, {GR_CANARY_PAUSE_DEMOTES}},
+        {"a busy cluster gives up no command", a_busy_cluster_gives_up_no_command, 2,
+            {GR_CANARY_BUSY_IS_SILENT}},
+        {"a pause delays no later failover", a_pause_delays_no_later_failover, 2,
+            {GR_CANARY_PAUSE_IS_LOAD}},
         {"demotion keeps one winner", demotion_keeps_one_winner, 2, {GR_CANARY_UNCLAIMED}},
         {"an overdue node passes its commands on", an_overdue_node_passes_its_commands_on, 2,
             {GR_CANARY_SLOW_CLAIMS, GR_CANARY_OVERDUE_KEEPS_CLAIMS}},

@@ -338,12 +338,14 @@ const struct gr_config_text gr_config_node_texts[GR_SETTING_COUNT] = {
         },
     [GR_SETTING_FAILOVER_TIMEOUT] =
         {
-            .effect = "How long a peer may leave a ping unanswered before this node treats it as "
-                      "unreachable and routes commands to the key's next owner. The time is "
-                      "doubled for peers at another site. It is also how long a plain write waits "
-                      "for a locked key, and how long an unacknowledged write waits for a slow "
-                      "owner before it uses a fallback node. Routine pings to a peer that has "
-                      "recovered from a silence do not count.",
+            .effect =
+                "How long a peer may leave a ping unanswered before this node treats it as "
+                "unreachable and routes commands to the key's next owner. The time is "
+                "doubled for peers at another site. While the other peers answer late too, up "
+                "to twice this time is added. It is also how long a plain write waits "
+                "for a locked key, and how long an unacknowledged write waits for a slow "
+                "owner before it uses a fallback node. Routine pings to a peer that has "
+                "recovered from a silence do not count.",
             .when = "Raise it if healthy nodes pause for longer, or if the round-trip time "
                     "between nodes is close to it: after a needless failover, two nodes can "
                     "coordinate the same key. Lower it to shorten the delay that a frozen node "
