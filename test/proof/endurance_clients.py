@@ -72,7 +72,7 @@ def value_of(name: object, size: int) -> bytes:
 class Client:
     """Makes `rate` steps per second. Latency counts from the scheduled time of a step.
 
-    A step is `delayed` if it was late only because it began late, for example behind the step before it.
+    A step is `delayed` if it was late only because this program began it late, after the step before it had ended.
     """
     is_small = True
 
@@ -93,16 +93,17 @@ class Client:
         return []
 
     def run(self, stop: threading.Event) -> None:
-        due = time.monotonic()
+        due = ended = time.monotonic()
         while not stop.wait(due - time.monotonic()):
             self.steps += 1
-            began = time.monotonic()
+            own_delay = time.monotonic() - max(due, ended)
             try:
                 self.step()
-                now = time.monotonic()
-                outcome = "in time" if now - due <= IN_TIME_S else "delayed" if now - began <= IN_TIME_S else "late"
+                took = time.monotonic() - due
+                outcome = "in time" if took <= IN_TIME_S else "delayed" if took - own_delay <= IN_TIME_S else "late"
             except (Refused, Indeterminate) as error:
                 outcome = str(error)
+            ended = time.monotonic()
             self.counts[outcome] += 1
             self.served[outcome] += self.is_small and self.balancer.is_healthy(self.node)
             due += self.chance.expovariate(self.rate)

@@ -2,8 +2,8 @@
 from __future__ import annotations
 
 import collections
-import contextlib
-from collections.abc import Iterable, Iterator
+from collections.abc import Collection, Iterable
+from typing import Any
 
 from endurance_clients import Balancer
 from loadgen import LATE_ERRORS, Load, errors_except, fill
@@ -20,6 +20,8 @@ class Traffic:
         self.tls = ("--tls-ca", f"{balancer.demo.dir}/n1/data/ca.pem")
         self.counts: collections.Counter[str] = collections.Counter()
         self.wrong: list[str] = []
+        self.loads: dict[str, Load] = {}
+        self.rate = 0.0
         fill(self.ports(balancer.nodes), keys, *self.tls)
 
     def ports(self, nodes: Iterable[int]) -> list[int]:
@@ -35,19 +37,21 @@ class Traffic:
         return float(1 / sum(share / self.load(self.balancer.nodes, op, "--seconds-max", CAPACITY_S).wait()["ops_per_s"]
                              for op, share in MIX.items()))
 
-    @contextlib.contextmanager
-    def at_rate(self, nodes: Iterable[int], rate: float) -> Iterator[None]:
-        with contextlib.ExitStack() as stack:
-            loads = [stack.enter_context(self.load(nodes, op, "--rate", max(1, int(share * rate))))
-                     for op, share in MIX.items()]
-            yield
-            results = [load.stop() for load in loads]
-        for result in results:
-            self.counts.update({"in time": result["done"] - result["late"], "delayed": result["delayed"],
-                                "late": result["late"] - result["delayed"], **result["errors"]})
-            self.balancer.incomplete += [f"load: {text}" for text in result["said"] if text.startswith("INCOMPLETE")]
-            if result["absent"] or errors_except(result, LATE_ERRORS):
-                self.wrong.append(str(result))
+    def send_to(self, nodes: Collection[int]) -> None:
+        """Moves the traffic without a pause. Without nodes, it ends."""
+        for op, share in MIX.items():
+            previous = self.loads.pop(op, None)
+            if nodes:
+                self.loads[op] = self.load(nodes, op, "--rate", max(1, int(share * self.rate)))
+            if previous:
+                self.count(previous.stop())
+
+    def count(self, result: dict[str, Any]) -> None:
+        self.counts.update({"in time": result["done"] - result["late"], "delayed": result["delayed"],
+                            "late": result["late"] - result["delayed"], **result["errors"]})
+        self.balancer.incomplete += [f"load: {text}" for text in result["said"] if text.startswith("INCOMPLETE")]
+        if result["absent"] or errors_except(result, LATE_ERRORS):
+            self.wrong.append(str(result))
 
     def heavy_client(self, node: int) -> Load:
         """Pipelined writes of 1 KB, as fast as the node takes them."""
