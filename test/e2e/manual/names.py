@@ -56,6 +56,7 @@ def info_fields(reader: Reader) -> None:
     with reader.hosts.connect() as client:
         info = client.ask("INFO", "all").decode()
         exported = re.findall(r"^# TYPE (\w+)", client.ask("INFO", "prometheus").decode(), re.M)
-    missing = sorted(field for field in monitored | (named - set(exported)) if not re.search(rf"^{field}:", info, re.M))
+    empty = re.findall(r"^\| `(\w+)` \|.*Absent if there are none", read("docs/reference/metrics.md"), re.M)
+    missing = sorted((monitored | (named - set(exported))) - {*re.findall(r"^(\w+):", info, re.M), *empty})
     reader.cases.ok(len(monitored) > 8 and named and not missing, "every INFO field that the manual names exists",
                     missing)
