@@ -127,6 +127,11 @@ def take_turns(rounds: int, subjects: Iterable[T], measure: Callable[[T, int], R
     for turn in range(rounds):
         for subject, each in results.items():
             each.append(measure(subject, turn))
+    for number, (subject, each) in enumerate(results.items(), 1):
+        if lib.TIMED and rounds > 1:
+            print(f"# medians and ranges of {subject if isinstance(subject, (str, int)) else f'system {number}'}:", *(
+                f"{name} {median:.4g} ({min(r[name] for r in each):.4g} to {max(r[name] for r in each):.4g});"
+                for name, median in medians(each).items()))
     return results
 
 

@@ -18,7 +18,7 @@ import shutil
 import signal
 import socket
 import time
-from collections.abc import Callable, Iterator
+from collections.abc import Iterator
 from concurrent.futures import ThreadPoolExecutor
 from typing import NamedTuple
 
@@ -28,7 +28,10 @@ import loadgen
 import slowness
 from cluster import Cluster
 
-PHASES = ("healthy", "frozen", "partition", "restart", "return", "rebuild", "join", "leave", "slow")
+PHASES = ("healthy", "frozen", "partition", "restart", "return", "rebuild", "join", "leave", "starved", "heavy",
+          "slow")
+DRAWN = {"one killed": "A node is dead", "frozen": "A node is frozen", "starved": "A node is slow",
+         "heavy": "A heavy client"}
 LATE_S, TIMEOUT_S = 0.3, 2.0
 TTL_S, COUNTERS = 7200, 5000
 MISSED_MAX = 0.001
@@ -253,6 +256,14 @@ def victims(system: System) -> list[int]:
     return next([primary, replica] for replica, primary in system.replicas().items() if 0 not in (primary, replica))
 
 
+def heavy_client(system: System) -> loadgen.Load:
+    """Pipelined writes of 1 KB, as fast as the server takes them. The hash tag avoids redirections."""
+    port = next(port for port in map(system.port, system.members())
+                if not isinstance(driver.ask(port, "DEL", "{heavy}"), lib.RespError))
+    return loadgen.Load([port], "--connections", 1, "--pipeline", 256, "--keys", 20_000, "--value-bytes", 1000,
+                        "--", "SET", "{heavy}:__key__", "__value__")
+
+
 def phases(system: System, clients: Clients, args: argparse.Namespace) -> Iterator[str]:
     """Carries out the phases, and yields the name of each when it ends."""
     if "healthy" in args.phases:
@@ -301,6 +312,16 @@ def phases(system: System, clients: Clients, args: argparse.Namespace) -> Iterat
     if "leave" in args.phases:
         system.leave(args.timeout)
         yield "leave"
+    if "starved" in args.phases:
+        with slowness.starved(system.pid(victims(system)[0])):
+            time.sleep(args.seconds)
+        yield "starved"
+    if "heavy" in args.phases:
+        with heavy_client(system) as load:
+            time.sleep(args.seconds)
+            if not load.stop()["done"]:
+                raise RuntimeError("the heavy client has written nothing")
+        yield "heavy"
 
 
 def summary(requests: list[Request]) -> list[float]:
@@ -310,9 +331,8 @@ def summary(requests: list[Request]) -> list[float]:
             *(latencies[int(share * len(latencies))] for share in (0.5, 0.99, 0.999))]
 
 
-def observe(name: str, system: System, args: argparse.Namespace,
-            draw: Callable[[tuple[object, ...]], None]) -> driver.Result:
-    """Prints each phase as it ends. `draw` gets the rows for bench/recovery.gnuplot."""
+def observe(name: str, system: System, args: argparse.Namespace) -> driver.Result:
+    """Prints each phase as it ends."""
     table = driver.Table({"System": 12, "Phase": 10}, "Seconds", "Missed", "p50 ms", "p99 ms", "p99.9 ms", "Causes")
     clients, counted = Clients(system.ports[:3], args), 0
     result: driver.Result = {}
@@ -329,15 +349,11 @@ def observe(name: str, system: System, args: argparse.Namespace,
                 causes = collections.Counter(f"{request.name} {request.miss}" for request in requests if request.miss)
                 table.row(name, phase, seconds, f"{missed:.3%}", *latencies,
                           ", ".join(f"{count} {cause}" for cause, count in causes.most_common(3)))
-                draw((name, "phase", began - clients.began, phase, 0))
                 result |= {phase: seconds, f"{phase} missed": missed}
                 began, counted = time.monotonic(), counted + len(requests)
         finally:
             clients.running = False
         loop.result()
-    for first in range(0, counted, args.rate):
-        missed, _, p99_ms, _ = summary(clients.requests[first:min(first + args.rate, counted)])
-        draw((name, "second", first / args.rate + 0.5, p99_ms, 100 * missed))
     return result
 
 
@@ -411,10 +427,9 @@ def service(args: argparse.Namespace) -> Bounds:
 
 def failures(args: argparse.Namespace) -> Bounds:
     names = ["Gramme"] if args.alone else ["Gramme", driver.redis_name()]
-    timelines: dict[int, list[tuple[object, ...]]] = collections.defaultdict(list)
     lost: list[int] = []
 
-    def run(name: str, turn: int) -> driver.Result:
+    def run(name: str, _: int) -> driver.Result:
         system: System = driver.Gramme(6) if name == "Gramme" else RedisCluster("always")
         with system:
             options = ("--value-bytes", args.bytes, "--ttl", TTL_S)
@@ -423,15 +438,17 @@ def failures(args: argparse.Namespace) -> Bounds:
             else:
                 loadgen.fill(system.ports, args.keys, *options)
             system.settle(args.timeout)
-            result = observe(name, system, args, timelines[turn].append)
+            driver.wait_until_idle(list(map(system.pid, system.members())))
+            result = observe(name, system, args)
             if isinstance(system, driver.Gramme):
                 lost.append(lost_sessions(system, args.keys))
             return result
 
     medians = driver.alternate(args.rounds, names, run)
-    if args.picture:
-        driver.plot("recovery", args.picture, timelines[0], other="".join(names[1:]))
     ours, theirs = medians["Gramme"], medians[names[-1]]
+    if args.picture:
+        driver.plot("recovery", args.picture, [(title, 100 * ours[f"{phase} missed"], 100 * theirs[f"{phase} missed"])
+                                               for phase, title in DRAWN.items() if phase in ours], other=names[1])
     measured = [key for key in ours if f"{key} missed" in ours]
     if args.rounds > 1:
         table = driver.Table({"Phase, median": 0}, *(f"{name}, {what}" for name in names for what in ("s", "missed")))
