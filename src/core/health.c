@@ -383,7 +383,7 @@ struct gr_span gr_health_grace(const struct gr_node *node, uint16_t member)
     for (uint16_t other = 0; other < node->ring->member_count && count < 2 * REFERENCES; other++) {
         const struct gr_health *health = &node->peer[other].health;
         if (other != member && is_within(node, health->peaked, PEAK_MS))
-            late[count++] = GR_MAX(health->peak.ns - link_floor_ns(node, health), 0);
+            late[count++] = health->peak.ns > link_floor_ns(node, health) ? health->peak.ns : 0;
     }
     int64_t ns = count > 0 && GR_RULE(node, BUSY_IS_SILENT) ? FACTOR * median_of(late, count) : 0;
     gr_assert(ns >= 0);
