@@ -5,6 +5,7 @@
 //   memory-1  At that sum, the process takes no further huge pages.
 //   memory-2  MARGIN_BYTES above it, the allocator returns its freed pages. The record cache gives up what is
 //       still too much, up to a quarter of its size. It grows again when there is room.
+//       Below that limit, the allocator returns only the pages that have long been unused.
 //
 // Owns: server->cache_withheld.
 #include "shell/inside.h"
@@ -17,12 +18,9 @@ void gr_memory_look(struct gr_server *server)
     uint64_t records = (uint64_t)gr_config_number(server->config, GR_SETTING_HEADER_CACHE);
     uint64_t sum = records + (uint64_t)gr_config_number(server->config, GR_SETTING_CACHE) +
                    server->memtable_bytes;
-    gr_machine_limit_huge_pages(sum); // memory-1
+    gr_machine_limit_huge_pages(sum);                                          // memory-1
+    gr_machine_return_freed(gr_machine_resident_bytes() > sum + MARGIN_BYTES); // memory-2
     uint64_t resident = gr_machine_resident_bytes();
-    if (resident > sum + MARGIN_BYTES) { // memory-2
-        gr_machine_return_freed();
-        resident = gr_machine_resident_bytes();
-    }
     uint64_t withheld =
         gr_machine_withhold(server->cache_withheld, records, resident, sum + MARGIN_BYTES);
     if (withheld == server->cache_withheld || server->node == NULL)

@@ -180,8 +180,9 @@ uint64_t gr_machine_written_bytes(void)
     return getrusage(RUSAGE_SELF, &usage) == 0 ? (uint64_t)usage.ru_oublock * BLOCK_BYTES : 0;
 }
 
-__attribute__((weak)) void gr_machine_return_freed(void)
+__attribute__((weak)) void gr_machine_return_freed(bool all)
 {
+    (void)all;
 }
 
 // One step is small, because the eviction blocks the event loop.

@@ -33,8 +33,9 @@ struct gr_instant gr_machine_now(void);
 uint64_t gr_machine_resident_bytes(void);
 // Once the resident size has reached `bytes`, the process gets no further huge pages. It keeps those that it has.
 void gr_machine_limit_huge_pages(uint64_t bytes);
-// Makes the allocator return its freed pages to the system. A program with jemalloc replaces it.
-void gr_machine_return_freed(void);
+// Makes the allocator return freed pages to the system: all, or those that have long been unused.
+// A program with jemalloc replaces it.
+void gr_machine_return_freed(bool all);
 // How much of a cache of `cache_bytes` is withheld next, so that the resident size approaches `limit`.
 uint64_t gr_machine_withhold(
     uint64_t withheld, uint64_t cache_bytes, uint64_t resident, uint64_t limit);
