@@ -9,6 +9,7 @@ gr_store_sources = files(
     'rocksdb.c',
     'rocksdb_batch.c',
     'rocksdb_options.c',
+    'rocksdb_pace.c',
     'rocksdb_reclaim.c',
     'rocksdb_scan.c',
     'rocksdb_sync.c',

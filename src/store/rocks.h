@@ -40,7 +40,9 @@ struct gr_rocks {
     uint64_t errors;          // of work in the background, as they were counted last
     uint64_t buffer_bytes;    // of all memtables
     _Atomic bool is_narrow;   // see gr_store_narrow
-    uint64_t slack_bytes;     // free space for the log, flushes and the writes in flight
+    rocksdb_compactionfilter_t *pace;
+    _Atomic bool may_pause;
+    uint64_t slack_bytes; // free space for the log, flushes and the writes in flight
     struct gr_arena reclaim_keys;
     struct gr_bytes reclaim_from, reclaim_to;
     pthread_t reclaimer;
@@ -73,6 +75,11 @@ struct gr_rocks_levels {
 };
 const struct gr_rocks_levels *gr_rocks_levels(const struct gr_rocks *rocks);
 void gr_rocks_apply_levels(struct gr_rocks *rocks); // to the open store; it waits for the disk
+uint64_t gr_rocks_first_tables(rocksdb_t *db);      // in level 0
+
+// rocksdb_pace.c. Compactions do not pause before the first look.
+void gr_rocks_pace_init(struct gr_rocks *rocks);
+void gr_rocks_pace_look(struct gr_rocks *rocks);
 
 // rocksdb_batch.c: what is written next, in rocks->scratch.
 void gr_rocks_batch_clear(struct gr_rocks *rocks);

@@ -118,6 +118,7 @@ static void rocks_free(struct gr_rocks *rocks)
     rocksdb_readoptions_destroy(rocks->read_cached);
     rocksdb_readoptions_destroy(rocks->read_any);
     rocksdb_options_destroy(rocks->options);
+    rocksdb_compactionfilter_destroy(rocks->pace);
     rocksdb_block_based_options_destroy(rocks->table);
     rocksdb_cache_destroy(rocks->cache);
     rocksdb_env_destroy(rocks->env);
@@ -537,6 +538,7 @@ static enum gr_err rocks_look(struct gr_store *store)
             rocks->errors = errors;
         return err;
     }
+    gr_rocks_pace_look(rocks);
     if (is_stopped(rocks))
         return GR_ERR_STALLED;
     return number_of(rocks, "rocksdb.actual-delayed-write-rate") != 0 ? GR_ERR_BUSY : GR_OK;

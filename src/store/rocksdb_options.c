@@ -229,13 +229,19 @@ static void set_memtables(rocksdb_options_t *options, uint64_t buffer_bytes)
     rocksdb_options_set_max_write_buffer_number(options, BUFFER_PARTS * count);
 }
 
-// The number of tables in level 0 that starts a compaction until the store is closed.
-static uint64_t trigger_after_replay(rocksdb_t *db, uint64_t usual)
+uint64_t gr_rocks_first_tables(rocksdb_t *db)
 {
     char *text = rocksdb_property_value(db, "rocksdb.num-files-at-level0");
     gr_assert(text != NULL);
     uint64_t tables = strtoull(text, NULL, 10);
     rocksdb_free(text);
+    return tables;
+}
+
+// The number of tables in level 0 that starts a compaction until the store is closed.
+static uint64_t trigger_after_replay(rocksdb_t *db, uint64_t usual)
+{
+    uint64_t tables = gr_rocks_first_tables(db);
     return tables >= usual + REPLAY_TABLES ? usual : GR_MAX(tables + 1, usual);
 }
 
@@ -278,8 +284,8 @@ void gr_rocks_set_options(struct gr_rocks *rocks, const struct gr_store_options 
     rocks->options = rocksdb_options_create();
     // These have no setters of their own. A reader that lets go last leaves the deleting to another
     // thread; and the search for a row's place begins where the last row of its kind went, which
-    // rocksdb_batch.c makes worth while.
-    static const char named[] = "avoid_unnecessary_blocking_io=true;"
+    // rocksdb_batch.c makes worth while. A compaction filter would turn on periodic compactions.
+    static const char named[] = "avoid_unnecessary_blocking_io=true;periodic_compaction_seconds=0;"
                                 "memtable_insert_with_hint_prefix_extractor=fixed:1";
     char *status = NULL;
     rocksdb_get_options_from_string(fresh, named, rocks->options, &status);
@@ -297,6 +303,7 @@ void gr_rocks_set_options(struct gr_rocks *rocks, const struct gr_store_options 
     rocksdb_options_compaction_readahead_size(rocks->options, COMPACTION_READ_BYTES);
     set_table_options(rocks, cache_bytes);
     gr_split_set_merge_operator(rocks->options);
+    gr_rocks_pace_init(rocks);
     gr_writer_init(&rocks->split, SIZE_MAX);
     rocksdb_options_set_create_if_missing(rocks->options, options->create);
     rocksdb_options_set_manual_wal_flush(rocks->options, 1);

@@ -16,6 +16,8 @@ static void *compact(void *arg)
     struct gr_bytes from = rocks->reclaim_from, to = rocks->reclaim_to;
     rocksdb_compactoptions_t *options = rocksdb_compactoptions_create();
     rocksdb_compactoptions_set_exclusive_manual_compaction(options, 0);
+    // With a compaction filter, the default would rewrite the last level a second time.
+    rocksdb_compactoptions_set_bottommost_level_compaction(options, 0);
     rocksdb_compact_range_opt(
         rocks->db, options, (const char *)from.data, from.size, (const char *)to.data, to.size);
     rocksdb_compactoptions_destroy(options);

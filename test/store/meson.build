@@ -39,6 +39,7 @@ store_failing_exe = executable(
     dependencies: store_test_deps,
 )
 store_options_exe = executable('store-options', files('options.c'), store_test_support, dependencies: store_test_deps)
+store_pace_exe = executable('store-pace', files('pace.c'), store_test_support, dependencies: store_test_deps)
 store_closing_exe = executable('store-closing', files('closing.c'), store_test_support, dependencies: store_test_deps)
 store_split_exe = executable('store-split', files('split.c'), store_test_support, dependencies: store_test_deps)
 store_status_exe = executable('store-status', files('status.c'), dependencies: store_test_deps)
@@ -70,6 +71,7 @@ test(
     env: test_env,
 )
 test('store options', store_options_exe, suite: 'store', protocol: 'tap', env: test_env)
+test('store pace', store_pace_exe, suite: 'store', protocol: 'tap', env: test_env)
 test('store closing', store_closing_exe, suite: 'store', protocol: 'tap', env: test_env, timeout: 150)
 test('store failing', store_failing_exe, suite: 'store', protocol: 'tap', env: test_env)
 test('store journal', store_journal_exe, suite: 'store', protocol: 'tap', env: test_env)
