@@ -98,7 +98,7 @@ def properties(cases: Cases, demo: Demo) -> None:
     wait_until(lambda: third.get("/buckets/late/props").json()["props"]["ttl"] == 500, 30, "n3 learns the change")
     cases.equal(third.get(path).json()["props"], tuned, "a restarted node has all properties")
     third.put("/buckets/late/keys/k", "v")
-    cases.ok(400 < int(web.get("/buckets/late/keys/k").headers["X-Gramme-Expires-In"]) <= 500,
+    cases.ok(400 < int(third.get("/buckets/late/keys/k").headers["X-Gramme-Expires-In"]) <= 500,
              "a restarted node applies a default TTL that was set while it was down")
     expect(cases, web.delete(path), 204, "DELETE of the properties")
     cases.equal(web.get(path).json()["props"], {**defaults, "name": "tuned"},
