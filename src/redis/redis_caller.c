@@ -107,7 +107,10 @@ void gr_redis_call_failed(struct gr_redis *session, const struct gr_result *resu
     struct gr_props props =
         gr_redis_props(session, gr_bytes(session->bucket, session->bucket_size));
     failure->got = result->primaries;
-    failure->wanted =
-        gr_prop_replicas(gr_props_get(&props, result->op == GR_OP_GET ? GR_PROP_PR : GR_PROP_PW, 0),
-            session->host.ring(session->host.host)->n);
+    const struct gr_redis_host *host = &session->host;
+    bool reads = result->err == GR_ERR_READ_QUORUM || result->op == GR_OP_GET;
+    uint32_t own = gr_prop_replicas(
+        gr_props_get(&props, reads ? GR_PROP_PR : GR_PROP_PW, 0), host->ring(host->host)->n);
+    uint32_t least = host->agreed(host->host, reads ? GR_AGREED_PR : GR_AGREED_PW);
+    failure->wanted = (uint8_t)GR_MAX(own, least);
 }

@@ -1,12 +1,14 @@
 """Objects: reads, writes, siblings, conditions, quorums and errors."""
 import calendar
 import email
+import os
 import re
+import signal
 import time
 from concurrent.futures import ThreadPoolExecutor
 
 from cluster import wait_until
-from lib import Cases, Demo, Resp, gramme
+from lib import FEW_PARTITIONS, Cases, Demo, Resp, gramme
 from web import Response, Web
 
 KEYS = "/buckets/things/keys"
@@ -210,6 +212,24 @@ def quorums(cases: Cases, demo: Demo) -> None:
     demo.tell("start", "3")
     expect(cases, Web(demo.http_port(3)).get(f"{KEYS}/lonely?r=1&notfound_ok=false"), 200,
            "notfound_ok=false asks the other replicas")
+
+
+def missing_owners(cases: Cases) -> None:
+    """Two owners freeze, so a write reaches W with a fallback node, but not the cluster's pw."""
+    with Demo(4, partitions=FEW_PARTITIONS) as demo, Resp(demo.port(1)) as redis:
+        done = gramme("cluster", "set", "pw", "2", "--at", demo.at(1))
+        cases.ok(done.returncode == 0, "the cluster's pw is set", done.stderr)
+        key = next(key for key in map(str, range(1000))
+                   if all(name in str(redis.ask("GR.WHERE", key)) for name in ("n1", "n3", "n4")))
+        frozen = [demo.pids()[name] for name in ("n3", "n4")]
+        try:
+            for pid in frozen:
+                os.kill(pid, signal.SIGSTOP)
+            expect(cases, Web(demo.http_port(1)).put(f"/buckets/default/keys/{key}?pw=1&timeout=2000", "v"), 503,
+                   "the error names the cluster's higher pw", "got/wanted: 1/2")
+        finally:
+            for pid in frozen:
+                os.kill(pid, signal.SIGCONT)
 
 
 PARTS = (round_trip, both_protocols, siblings, conditions, bad_requests, quorums)
