@@ -35,7 +35,8 @@ on one number, the HORIZON, replaces all their entries.
                therefore makes H3 announcements until an operator confirms that the other has ended. A store detects
                that it is a copy because its files are in a different location than when it was last opened. It also
                records its last incarnation that other nodes have heard of. A node that learns of a later incarnation
-               under its name that is not its own has a double.
+               under its name that is not its own has a double. The server has only this second check, so
+               docs/backup.md forbids running a copy beside its original.
   H8 new ID    A process that starts from such a store gives it a new ID once it has completed an exchange with each
                other owner. Its start is the operator's confirmation, so a copy that still runs is like a replaced
                disk: writes that no other node has are lost. A process that was in sync before it learned of its
