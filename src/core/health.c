@@ -19,9 +19,9 @@
 //       it. Hints or anti-entropy bring them later, and its link stays usable.
 //   health-7  The route to another site can become longer. While a peer there is demoted, its shortest round trip
 //       is that of the last REROUTE_MS.
-//   health-8  While the other peers have recently answered checks late, a peer gets up to twice failover_timeout more
-//       before it is silent (reach-1). A cluster that is busy everywhere therefore gives up no command in flight. Checks
-//       that waited for a paused node do not count.
+//   health-8  While comparable peers have recently answered checks late, a peer gets up to twice failover_timeout more
+//       before it is silent (reach-1). A cluster that is busy everywhere therefore gives up fewer commands in flight. A
+//       check that is late by failover_timeout shows a pause, so neither it nor those behind it count.
 //
 // Owns: node->health, and the struct gr_health of each peer. Limits: a round costs O(members), and checks the
 // suspects and up to twice REFERENCES others.
@@ -39,7 +39,7 @@ enum {
     RELAPSE_MS = 120000,
     OVERDUE_MS = 2000,
     REROUTE_MS = 30000,
-    PEAK_MS = 30000,
+    PEAK_MS = 20000, // a peak counts for one or two such periods
     VOTES_MAX = 8,
 };
 
@@ -149,16 +149,26 @@ static void follow_route(struct gr_node *node, uint16_t member)
 }
 
 // health-8.
+static int64_t recent_peak_ns(const struct gr_node *node, const struct gr_health *health)
+{
+    if (is_within(node, health->peak_period, PEAK_MS))
+        return GR_MAX(health->peak.ns, health->earlier_peak.ns);
+    return is_within(node, health->peak_period, 2 * (int64_t)PEAK_MS) ? health->peak.ns : 0;
+}
+
 static void note_peak(struct gr_node *node, struct gr_health *health, struct gr_instant sent)
 {
     int64_t ns = health->round_trip.ns - health->shortest.ns;
     if (ns >= node->config.failover_timeout.ns && GR_RULE(node, PAUSE_IS_LOAD))
         health->resumed = node->now;
-    if (sent.ns < health->resumed.ns ||
-        (ns < health->peak.ns && is_within(node, health->peaked, PEAK_MS)))
+    if (sent.ns < health->resumed.ns)
         return;
-    health->peak.ns = ns;
-    health->peaked = node->now;
+    if (!is_within(node, health->peak_period, PEAK_MS)) {
+        health->earlier_peak.ns = recent_peak_ns(node, health);
+        health->peak.ns = 0;
+        health->peak_period = node->now;
+    }
+    health->peak.ns = GR_MAX(health->peak.ns, ns);
 }
 
 // An answer also stands for earlier checks, which may have been lost.
@@ -382,8 +392,10 @@ struct gr_span gr_health_grace(const struct gr_node *node, uint16_t member)
     int count = 0;
     for (uint16_t other = 0; other < node->ring->member_count && count < 2 * REFERENCES; other++) {
         const struct gr_health *health = &node->peer[other].health;
-        if (other != member && is_within(node, health->peaked, PEAK_MS))
-            late[count++] = health->peak.ns > link_floor_ns(node, health) ? health->peak.ns : 0;
+        int64_t peak_ns = recent_peak_ns(node, health);
+        if (other != member && node->peer[other].far == node->peer[member].far &&
+            is_within(node, health->peak_period, 2 * (int64_t)PEAK_MS))
+            late[count++] = peak_ns > link_floor_ns(node, health) ? peak_ns : 0;
     }
     int64_t ns = count > 0 && GR_RULE(node, BUSY_IS_SILENT) ? FACTOR * median_of(late, count) : 0;
     gr_assert(ns >= 0);

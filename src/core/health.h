@@ -21,9 +21,10 @@ struct gr_health {
     struct gr_span shortest;    // of all answers on this link; 0: none has come
     struct gr_instant window;   // health-7: when the current period began; 0: there is none
     struct gr_span window_shortest;
-    struct gr_span peak; // health-8: the most by which a round trip has exceeded the shortest one
-    struct gr_instant peaked;  // when that was
-    struct gr_instant resumed; // when a check was last answered after a pause
+    // health-8: the most by which a round trip has exceeded the shortest one, in this period and the previous one.
+    struct gr_span peak, earlier_peak;
+    struct gr_instant peak_period; // when it began
+    struct gr_instant resumed;     // when a check was last answered after a pause
 };
 
 // Times one operation of the store at a time.

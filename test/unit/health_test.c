@@ -199,10 +199,12 @@ static void a_busy_cluster_gives_up_no_command(void)
     struct gr_random random;
     gr_random_init(&random, 1);
     load(1000, false);
-    for (int round = 0; round < 8; round++) {
+    for (int round = 0; round < 12; round++) {
         int64_t ms = 50 + (int64_t)gr_random_below(&random, 30);
         trio_slow(B, (struct trio_slowness){.distance_ms = ms});
         load(2000, false);
+        trio_slow(B, (struct trio_slowness){.sync_ms = 60}); // Checks continue, and are punctual.
+        load(10000, false);
         trio_ask(B, "INCR k");
         trio_slow(B, (struct trio_slowness){.distance_ms = 130 + ms / 2});
         trio_check(trio_ask(B, "INCR k")[0] != '-', "the command succeeds");
