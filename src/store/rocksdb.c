@@ -455,6 +455,9 @@ static enum gr_err rocks_apply(
     enum gr_err err = (enum gr_err)atomic_load(&rocks->broken);
     if (patient) // Each thread counts every key comparison unless it opts out.
         rocksdb_set_perf_level(rocksdb_disable);
+    // rocksdb-8 would refuse it after copying it twice.
+    if (err == GR_OK && !patient && gr_store_batch_size(batch) > LOG_BUFFER_BYTES)
+        return GR_ERR_STALLED;
     if (err == GR_OK)
         err = gr_rocks_batch_fill(rocks, batch);
     if (err == GR_OK && gr_store_batch_count(batch) > 0)
