@@ -42,7 +42,8 @@ struct gr_rocks {
     _Atomic bool is_narrow;   // see gr_store_narrow
     rocksdb_compactionfilter_t *pace;
     _Atomic bool may_pause;
-    uint64_t slack_bytes; // free space for the log, flushes and the writes in flight
+    _Atomic bool lacks_space; // is_narrow follows it when no reclaim is running
+    uint64_t slack_bytes;     // free space for the log, flushes and the writes in flight
     struct gr_arena reclaim_keys;
     struct gr_bytes reclaim_from, reclaim_to;
     pthread_t reclaimer;

@@ -299,6 +299,7 @@ void gr_rocks_set_options(struct gr_rocks *rocks, const struct gr_store_options 
     rocks->buffer_bytes = buffer_bytes;
     rocks->slack_bytes = 5 * buffer_bytes;
     atomic_store(&rocks->is_narrow, options->is_narrow);
+    atomic_store(&rocks->lacks_space, options->is_narrow);
     set_levels(rocks);
     rocksdb_options_compaction_readahead_size(rocks->options, COMPACTION_READ_BYTES);
     set_table_options(rocks, cache_bytes);

@@ -88,5 +88,5 @@ void gr_rocks_pace_look(struct gr_rocks *rocks)
 {
     uint64_t most = (uint64_t)gr_rocks_levels(rocks)->compact_tables + SPARE_TABLES;
     atomic_store(&rocks->may_pause,
-        !atomic_load(&rocks->is_narrow) && gr_rocks_first_tables(rocks->db) < most);
+        !atomic_load(&rocks->lacks_space) && gr_rocks_first_tables(rocks->db) < most);
 }

@@ -50,6 +50,7 @@ static void *apply_levels(void *rocks)
 void gr_rocks_narrow(struct gr_store *store, bool is_narrow)
 {
     struct gr_rocks *rocks = (struct gr_rocks *)store;
+    atomic_store(&rocks->lacks_space, is_narrow);
     if (atomic_load(&rocks->is_narrow) == is_narrow || gr_rocks_is_reclaiming(store))
         return;
     atomic_store(&rocks->is_narrow, is_narrow);

@@ -25,8 +25,9 @@ int getrusage(__rusage_who_t who, struct rusage *usage)
 
 int nanosleep(const struct timespec *span, struct timespec *left)
 {
-    (void)span, (void)left;
-    pauses++;
+    (void)left;
+    if (span->tv_nsec > 0)
+        pauses++;
     return 0;
 }
 // NOLINTEND(readability-inconsistent-declaration-parameter-name)
