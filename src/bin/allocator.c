@@ -3,6 +3,8 @@
 // Sanitizer builds do not have this file, and use the sanitizer's allocator.
 #include <jemalloc/jemalloc.h>
 #include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
 #include <sys/prctl.h>
 #include <sys/types.h>
 
@@ -28,6 +30,9 @@ static void set_arena(unsigned arena, const char *option, void *value, size_t si
 // the page faults would then block the event loop ten times as long as the copies.
 static void keep_large_blocks(void)
 {
+    const char *own = getenv("MALLOC_CONF");
+    if (own != NULL && (strstr(own, "decay") != NULL || strstr(own, "oversize") != NULL))
+        return;
     void *block = mallocx(LARGE_BYTES, 0);
     size_t size = sizeof large_arena, never = SIZE_MAX;
     ssize_t decay_ms = LARGE_DECAY_MS;
