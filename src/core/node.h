@@ -281,7 +281,7 @@ struct gr_store_write {
     const struct gr_hint *hint;    // hints that are kept, or with hint_remove, are no longer
     uint32_t hint_count;
     bool hint_remove;
-    bool may_split;      // its records may be stored as header and body (GR_SPOKEN_SPLIT)
+    bool may_split;      // its rows may use data format 6, as split values do (GR_SPOKEN_SPLIT)
     bool pending_remove; // that row and those before it are deleted
     const struct gr_pending_row *pending; // or NULL
     const struct gr_garbage *garbage;     // these rows are deleted; or NULL

@@ -61,6 +61,7 @@ static struct gr_folder *make(struct gr_arena *arena, struct gr_element *element
     folder->element = element;
     folder->count = kept;
     folder->rest = part ? *rest : (struct gr_census){0};
+    folder->needs_expiry_row = false;
     folder->layout = layout;
     folder->pages = NULL;
     folder->generation = 0;

@@ -357,6 +357,8 @@ void gr_disk_put_record(struct gr_writer *value, struct gr_bytes row_key,
         value->data[0] += GR_DISK_FORMAT_GENERATION;
         gr_write_u64(value, record->folder->generation);
     }
+    if (gr_record_is_paged(record) && record->folder->needs_expiry_row)
+        gr_write_u8(value, GR_DISK_HAS_EXPIRY_ROW);
     value_end(value, row_key, sink);
 }
 
@@ -402,6 +404,8 @@ static void write_record(struct gr_arena *arena, struct gr_writer *value,
     struct gr_folder summary;
     if (own.folder != NULL && own.folder->layout != GR_ROWS_INLINE) {
         summary = (struct gr_folder){.rest = gr_folder_census(&own),
+            .needs_expiry_row =
+                w->may_split && own.folder->count > 0 && own.folder->element[0].type == GR_TYPE_END,
             .layout = own.folder->layout,
             .pages = own.folder->pages,
             .generation = own.folder->generation};

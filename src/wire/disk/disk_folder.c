@@ -324,6 +324,8 @@ enum gr_err gr_disk_heap_close(
     for (uint32_t i = 0; i < heap->count && fits; i++)
         fits = (i == 0 || by_name(&heap->element[i - 1], &heap->element[i]) < 0) &&
                gr_census_take(&folder->rest, &heap->element[i]);
+    if (folder->needs_expiry_row) // pages-1
+        fits &= heap->count > 0 && heap->element[0].type == GR_TYPE_END;
     if (!fits || (all && folder->rest.rows > 0))
         return GR_ERR_CORRUPT;
     if (folder->rest.rows == 0)

@@ -14,6 +14,8 @@ enum {
     MINUTE_MS = 60000,
 };
 
+enum { GR_DISK_HAS_EXPIRY_ROW = 1 }; // the last byte of the row of a paged key (pages-1)
+
 // disk-1.
 static inline uint32_t gr_disk_sum(struct gr_bytes row_key, uint8_t format, struct gr_bytes content)
 {

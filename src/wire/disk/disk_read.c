@@ -109,7 +109,9 @@ enum gr_err gr_disk_take_record(struct gr_bytes row_key, struct gr_bytes value, 
     bool is_inline = gr_record_elements(&record) > 0;
     struct gr_bytes table = gr_read_bytes(&in.reader, paged ? sizeof(struct gr_pages) : 0);
     uint64_t generation = has_generation ? gr_read_u64(&in.reader) : 0;
-    if (!gr_reader_done(&in.reader) || gr_record_empty(&record) ||
+    bool has_mark = paged && gr_reader_left(&in.reader) == 1;
+    if ((has_mark && gr_read_u8(&in.reader) != GR_DISK_HAS_EXPIRY_ROW) ||
+        !gr_reader_done(&in.reader) || gr_record_empty(&record) ||
         (has_generation && (generation == 0 || is_inline)) ||
         paged != gr_record_is_paged(&record) ||
         (record.folder != NULL && record.folder->rest.window != NULL) ||
@@ -128,6 +130,7 @@ enum gr_err gr_disk_take_record(struct gr_bytes row_key, struct gr_bytes value, 
         gr_disk_swap_pages(pages);
         ((struct gr_folder *)ret->folder)->layout = GR_ROWS_PAGED;
         ((struct gr_folder *)ret->folder)->pages = pages;
+        ((struct gr_folder *)ret->folder)->needs_expiry_row = has_mark;
     }
     return GR_OK;
 }
