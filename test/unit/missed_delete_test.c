@@ -1,4 +1,5 @@
 // Tests the repair of a paged key whose delete a replica has missed (offer_pages-4), on three nodes.
+#include "core/data/paged/pages.h"
 #include "test/unit/large_keys.h"
 
 enum { PARTS_MAX = MEMBERS / 2 }; // page by page, there are two for each member
@@ -82,6 +83,32 @@ static void two_paged_keys_use_pages(void)
     trio_everywhere("ZRANGE z 0 -1", "[a b c d e f]");
 }
 
+static int tables;
+
+static bool count_tables(int from, int to, const struct gr_message *message, size_t frame_bytes)
+{
+    (void)from, (void)to, (void)frame_bytes;
+    tables += message->type == GR_MSG_PART && message->part == GR_PART_TABLE;
+    return false;
+}
+
+// durability-5. In this mode, the write of a client is reported twice.
+static void continues_once_after_the_state(void)
+{
+    for (int node = A; node < TRIO; node++)
+        trio_config(node)->durability = GR_DURABILITY_INTERVAL;
+    miss_delete();
+    trio_expect(B, "ZADD z 1 new 2 m7", "2");
+    tables = 0;
+    trio_watch(count_tables);
+    trio_drop(GR_MSG_DELTA, true);
+    trio_link(stale, B, true);
+    trio_repair(stale); // the paged replica initiates the exchange
+    expect_repair("[new m7]");
+    trio_watch(NULL);
+    trio_check(tables == 2, "the pages are compared once before the state, and once after it");
+}
+
 #define AT_BOTH_ENDS(story)                                                                        \
     static void story##_at_a(void)                                                                 \
     {                                                                                              \
@@ -98,6 +125,7 @@ AT_BOTH_ENDS(repairs_a_new_key)
 AT_BOTH_ENDS(keeps_unseen_additions)
 AT_BOTH_ENDS(a_restart_completes_the_write)
 AT_BOTH_ENDS(two_paged_keys_use_pages)
+AT_BOTH_ENDS(continues_once_after_the_state)
 
 int main(void)
 {
@@ -114,6 +142,8 @@ int main(void)
         {"the last owner restarts", a_restart_completes_the_write_at_c, 1, {0}},
         {"the first owner has missed a paged key", two_paged_keys_use_pages_at_a, 2, {0}},
         {"the last owner has missed a paged key", two_paged_keys_use_pages_at_c, 2, {0}},
+        {"the first owner continues once", continues_once_after_the_state_at_a, 2, {0}},
+        {"the last owner continues once", continues_once_after_the_state_at_c, 2, {0}},
     };
     return trio_tell(story, GR_COUNT(story));
 }

@@ -70,6 +70,8 @@ static void on_read(struct gr_node *node, const struct gr_keyop *op, enum gr_err
     struct gr_offer_pages *item = find(x, op->index);
     if (item == NULL)
         return;
+    // A page that was not read would be sent empty, and would remove all its elements.
+    gr_assert(op->item == item->part && !item->is_sent);
     if (err != GR_OK || (item->part == GR_PART_TABLE && op->pages == NULL)) {
         item->ended(node, x, op->index, false);
         return;
@@ -107,6 +109,7 @@ static void read_part(struct gr_node *node, struct gr_exchange *x, uint32_t inde
     op->to = &to_part;
     op->call = x->id;
     op->index = index;
+    op->item = item->part;
     op->wants_pages = item->part == GR_PART_TABLE;
     if (item->part < GR_PAGES)
         op->scope = gr_page_scope(&op->arena, item->part);

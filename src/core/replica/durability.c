@@ -15,6 +15,8 @@
 //       the first come after all of the second, whatever the mode was when they were written.
 //   durability-4  In `commit` whoever coordinates asks every replica for what is durable, as DW
 //       does: who has not heard yet that this is the mode waits for its disk all the same.
+//   durability-5  A repair write does not wait for the disk, and reports its end once. The clock that
+//       claims its contents is written later.
 //
 // Source: Dynamo §6.1. Owns: an op from gr_keyop_wait to gr_keyop_end. Bounds: ops
 // that wait for the interval hold no values; calls_max of them ask for a sync
@@ -33,10 +35,11 @@ static bool coordinates(const struct gr_keyop *op)
     return op->kind == GR_KEYOP_PUT && op->call != 0;
 }
 
+// durability-5.
 bool gr_keyop_waits(const struct gr_keyop *op)
 {
-    return coordinates(op) || op->kind == GR_KEYOP_DELTA || op->kind == GR_KEYOP_HINT ||
-           op->kind == GR_KEYOP_COVERED;
+    return coordinates(op) || (op->kind == GR_KEYOP_DELTA && !op->is_repair) ||
+           op->kind == GR_KEYOP_HINT || op->kind == GR_KEYOP_COVERED;
 }
 
 bool gr_keyop_waits_for_sync(const struct gr_node *node, const struct gr_keyop *op)
@@ -124,7 +127,8 @@ void gr_keyop_end(struct gr_node *node, struct gr_keyop *op, enum gr_err err)
     gr_assert(err != GR_OK || !gr_keyop_waits(op) || op->write_number <= node->synced ||
               !GR_RULE(node, ACK_BEFORE_SYNC));             // replica-3
     bool own = op->kind == GR_KEYOP_DELTA && op->call != 0; // a hint kept here for this node
-    bool acked = !own && (op->kind == GR_KEYOP_DELTA || op->kind == GR_KEYOP_HINT);
+    bool acked =
+        !own && !op->is_repair && (op->kind == GR_KEYOP_DELTA || op->kind == GR_KEYOP_HINT);
     bool put = op->kind == GR_KEYOP_PUT && op->call != 0;
     // asker-3: what was told when it was applied has been sampled.
     bool waited = put || (acked && node->config.durability == GR_DURABILITY_COMMIT);
