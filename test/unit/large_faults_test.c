@@ -39,6 +39,28 @@ static void clears_few_pages_behind_a_gap(void)
     trio_everywhere("EXISTS z", "0");
 }
 
+// leftover-1. An unused token leaves a gap in A's clock, so the contexts stay. Only B has a paged key.
+static void hashes_are_equal_behind_a_gap(void)
+{
+    trio_config(B)->page_rows = 1;
+    trio_config(B)->inline_bytes_max = 0;
+    restart_all();
+    trio_expect(A, "ZADD z 1 a 2 b 3 c", "3");
+    trio_check(trio_ask(A, "GR.TICKET {z}other")[0] != '-', "a token is issued");
+    trio_mend();
+    alone(B, "ZADD z 9 unseen", "1");
+    trio_drop(GR_MSG_DELTA, true);
+    trio_heal();
+    trio_drop(GR_MSG_DELTA, false);
+    trio_expect(A, "MULTI", "OK");
+    queue(A, "DEL z");
+    queue(A, "ZADD z 4 a 5 b");
+    trio_expect(A, "EXEC", "[1 2]");
+    trio_mend();
+    trio_everywhere("ZRANGE z 0 -1", "[a b unseen]");
+    trio_check(gr_sum_equal(trio_sum(A), trio_sum(B)), "the replicas have equal hashes");
+}
+
 // get-6. B is ahead, shows the elements and fails before it sends their values. A and C have sent theirs.
 static void reads_without_a_lost_leader(void)
 {
@@ -89,6 +111,27 @@ static void repairs_a_corrupt_page(void)
     trio_mend();
     trio_everywhere("ZCARD z", "41");
     trio_everywhere("ZSCORE z late", "50");
+}
+
+// pages-1.
+static void restores_a_lost_expiry_row(void)
+{
+    fill();
+    trio_expect(A, "EXPIRE z 100000", "1");
+    trio_mend();
+    struct gr_arena arena = {0};
+    struct gr_key key = gr_key_make(gr_bytes_text("default"), gr_bytes_text("z"));
+    struct gr_store_batch *batch = gr_store_batch_new();
+    gr_store_batch_delete(batch, gr_disk_element_key(&arena, &key, trio_stored(B, "z").folder,
+                                     GR_TYPE_END, gr_bytes(NULL, 0)));
+    uint64_t number;
+    trio_check(gr_store_apply(trio_store(B), batch, &number) == GR_OK, "the row is deleted");
+    gr_store_batch_free(batch);
+    gr_arena_deinit(&arena);
+    trio_check(trio_ask(B, "TTL z")[0] == '9', "the key still has its TTL");
+    trio_mend();
+    struct gr_record stored = trio_stored(B, "z");
+    trio_check(gr_record_elements(&stored) == MEMBERS + 1, "all rows are back");
 }
 
 // damage-6. A scan reads only the intact row of the key, and the key is removed afterwards.
@@ -211,9 +254,12 @@ int main(void)
         {"a block names a removed member again", names_a_removed_member_again, 2, {0}},
         {"a clear scans few pages behind a gap", clears_few_pages_behind_a_gap, 1,
             {GR_CANARY_PAGES_GAP}},
+        {"equal replicas have equal hashes behind a gap", hashes_are_equal_behind_a_gap, 1,
+            {GR_CANARY_CONTEXT_REPEATED}},
         {"a read survives the loss of the replica that is ahead", reads_without_a_lost_leader, 1,
             {0}},
         {"repair meets a corrupt page", repairs_a_corrupt_page, 1, {0}},
+        {"repair restores a lost expiry row", restores_a_lost_expiry_row, 1, {0}},
         {"repair restores a key that a scrub has counted", restores_a_key_that_a_scrub_has_counted,
             1, {GR_CANARY_REMOVED_STAYS_SUMMED, GR_CANARY_SCRUB_SPANS_DAMAGE}},
         {"corruption during repair deletes nothing", finds_corruption_before_the_head, 1,

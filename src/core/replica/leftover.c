@@ -6,6 +6,9 @@
 // records the lowest counter that a leftover context waits for. This avoids useless sweeps: while a
 // replica is being rebuilt, every key has a leftover context and none can be stripped yet.
 //
+//   leftover-1  If the context of a key grows while some elements were not read, a sweep follows. It removes
+//       the dots that those elements repeat (folder-2). Equal replicas would otherwise have unequal hashes.
+//
 // Owns: p->awaited. Limits: one entry per actor.
 #include "core/replica/replica.h"
 
@@ -40,6 +43,15 @@ void gr_leftover_soon(struct gr_node *node, struct gr_partition *p)
 {
     p->strippable = true;
     gr_cleanup_wake(node, GR_CLEANUP_SWEEP);
+}
+
+// leftover-1.
+void gr_leftover_note_context(struct gr_node *node, struct gr_partition *p,
+    const struct gr_record *before, const struct gr_record *after)
+{
+    if (gr_record_is_part(after) && after->folder->rest.contexts > 0 &&
+        !gr_context_includes(&before->context, &after->context) && GR_RULE(node, CONTEXT_REPEATED))
+        gr_leftover_soon(node, p);
 }
 
 bool gr_leftover_strips(const struct gr_node *node, uint32_t partition)

@@ -641,6 +641,8 @@ void gr_horizon_init(struct gr_node *node);
 void gr_leftover_await(struct gr_partition *partition, const struct gr_record *stored);
 // Schedules an immediate removal of the partition's leftover contexts.
 void gr_leftover_soon(struct gr_node *node, struct gr_partition *partition);
+void gr_leftover_note_context(struct gr_node *node, struct gr_partition *partition,
+    const struct gr_record *before, const struct gr_record *after);
 // Returns true if the partition's leftover contexts are being removed, or will be soon.
 bool gr_leftover_strips(const struct gr_node *node, uint32_t partition);
 // Checks whether the actor's gap-free prefix has grown enough to remove leftover contexts.
