@@ -2,9 +2,9 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "test/trio.h"
+#include "test/unit/large_keys.h"
 
-enum { ANSWERS = 60, MEMBERS = 12, ACTIVITY_MS = 400 };
+enum { ANSWERS = 60, FEW_MEMBERS = 12, ACTIVITY_MS = 400 };
 
 // peer-3. Answers from peers allow that node to repeat a request.
 static void earn_hedges(int node)
@@ -27,6 +27,36 @@ static void repeats_a_read(void)
     trio_expect(A, "", "2");
 }
 
+static bool lose_answers_under_a_lock(
+    int from, int to, const struct gr_message *message, size_t frame_bytes)
+{
+    (void)to, (void)frame_bytes;
+    if (from == A && message->type == GR_MSG_READ && gr_node_stats(trio_node(A)).locks > 0)
+        trio_drop(GR_MSG_STATE, true);
+    return false;
+}
+
+// get-8. A has missed a write, so it reads again under the lock. It has not earned a hedge.
+static void repeats_the_read_of_a_coordinator(void)
+{
+    use_tiny_sizes(GR_WRITE_ELEMENTS);
+    trio_expect(A, "ZADD z 1 a 2 b 3 c 4 d 5 e 6 f", "6");
+    trio_cut(A);
+    trio_restart(A);
+    trio_cut(A);
+    trio_expect(B, "ZADD z 7 late", "1");
+    trio_cut(C);
+    trio_link(A, B, true);
+    trio_watch(lose_answers_under_a_lock);
+    trio_begin(A, "ZREM z late");
+    trio_pass(ACTIVITY_MS);
+    trio_watch(NULL);
+    trio_check(gr_node_stats(trio_node(A)).locks == 1, "the command waits under its lock");
+    trio_drop(GR_MSG_STATE, false);
+    trio_expect(B, "INCR n", "1");
+    trio_expect(A, "", "1");
+}
+
 // route-8. The block has the lock of z when it asks for a second member.
 static void lose_a_read_under_a_lock(bool has_hedges)
 {
@@ -36,7 +66,7 @@ static void lose_a_read_under_a_lock(bool has_hedges)
         trio_restart(node);
     }
     trio_mend();
-    for (int i = 0; i < MEMBERS; i++)
+    for (int i = 0; i < FEW_MEMBERS; i++)
         trio_check(trio_ask(A, "ZADD z %d m%d", i, i)[0] == '1', "a member is added");
     if (has_hedges)
         earn_hedges(B);
@@ -84,7 +114,7 @@ static void restarts_a_cut_commit(void)
     }
     trio_mend();
     trio_expect(B, "MULTI", "OK");
-    for (int i = 0; i < MEMBERS; i++)
+    for (int i = 0; i < FEW_MEMBERS; i++)
         trio_check(trio_ask(B, "SADD s m%d", i)[0] == 'Q', "SADD is queued");
     trio_begin(B, "EXEC");
     for (int ms = 0; ms < 1000 && trio_reached(B, GR_PROBE_WRITE_IN_PIECES) == 0; ms++)
@@ -101,6 +131,8 @@ int main(void)
 {
     static const struct trio_story stories[] = {
         {"a lost read is repeated", repeats_a_read, 2, {GR_CANARY_READ_ONCE}},
+        {"a coordinator repeats its read without a hedge", repeats_the_read_of_a_coordinator, 2,
+            {GR_CANARY_LOCKED_GET_NEEDS_HEDGE}},
         {"a lost read under a lock is repeated", repeats_a_read_under_a_lock, 2,
             {GR_CANARY_LOAD_ONCE}},
         {"its first repetition needs no hedge", repeats_it_without_hedges, 2,
