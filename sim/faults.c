@@ -340,7 +340,7 @@ void sim_fault_end(struct sim *sim, int index)
 static void heal_node(struct sim *sim, int n)
 {
     struct sim_node *host = &sim->node[n];
-    host->paused_until = GR_MIN(host->paused_until, sim->now);
+    sim_end_pause(sim, n);
     host->slow_until = GR_MIN(host->slow_until, sim->now);
     host->crash_after = -1;
     host->bad_at = sim->now;

@@ -6,6 +6,13 @@ static bool before(const struct sim_event *a, const struct sim_event *b)
     return a->at < b->at || (a->at == b->at && a->order < b->order);
 }
 
+static void rise(struct sim *sim, struct sim_event *event, size_t at)
+{
+    for (; at > 1 && before(event, sim->heap[at / 2]); at /= 2)
+        sim->heap[at] = sim->heap[at / 2];
+    sim->heap[at] = event;
+}
+
 struct sim_event *sim_push(struct sim *sim, enum sim_event_kind kind, int node, int64_t delay)
 {
     if (sim->heap_count + 1 >= sim->heap_capacity) {
@@ -18,11 +25,24 @@ struct sim_event *sim_push(struct sim *sim, enum sim_event_kind kind, int node, 
         .kind = kind,
         .node = node,
         .life = node >= 0 ? sim->node[node].life : 0};
-    size_t at = ++sim->heap_count;
-    for (; at > 1 && before(event, sim->heap[at / 2]); at /= 2)
-        sim->heap[at] = sim->heap[at / 2];
-    sim->heap[at] = event;
+    rise(sim, event, ++sim->heap_count);
     return event;
+}
+
+void sim_end_pause(struct sim *sim, int node)
+{
+    int64_t until = sim->node[node].paused_until;
+    if (until <= sim->now)
+        return;
+    sim->node[node].paused_until = sim->now;
+    for (size_t at = 1; at <= sim->heap_count; at++) {
+        struct sim_event *event = sim->heap[at];
+        if (event->node != node || event->waited == 0 || event->at != until)
+            continue;
+        event->waited -= until - sim->now;
+        event->at = sim->now;
+        rise(sim, event, at);
+    }
 }
 
 struct sim_event *sim_pop(struct sim *sim)

@@ -363,6 +363,8 @@ void sim_tell_store(struct sim *sim, int node, enum gr_err status);
 void sim_step(struct sim *sim, int node, struct gr_event *event);
 void sim_event_free(struct sim_event *event);
 struct sim_event *sim_pop(struct sim *sim);
+// The node continues now, with the events that have waited for it.
+void sim_end_pause(struct sim *sim, int node);
 
 // network.c
 void sim_network_send(struct sim *sim, int from, const struct gr_effect *effect);
