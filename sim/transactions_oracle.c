@@ -3,6 +3,7 @@
 //   transactions_oracle-1  No write is applied twice. A request has at most one dot. A transaction
 //       that does not commit early has at most one for each key, in all its attempts together.
 //       In a few runs, the changes of a collection can exceed the write size and take several dots.
+//       The transaction then commits early, with all its keys.
 //   transactions_oracle-2  Outcomes are truthful. A rejected operation never has a dot. A
 //       successful one has a dot for each key that it changed, and W acknowledgements.
 //   transactions_oracle-3  The ledgers hold each acknowledged increment once, no rejected one, and
@@ -76,9 +77,11 @@ static void count_write(struct sim *sim, const struct sim_tx_op *op, struct sim_
     step->writes++;
     if (sim_scenario_is_serial(sim->scenario))
         check_order(sim, op, step->key);
-    bool in_steps =
-        sim->transactions.exceeds_write && (step->key == SIM_TX_HASH || step->key == SIM_TX_MIXED);
-    if (!in_steps && (step->writes > 1 || (!op->early && writes_of(op, 1u << step->key) > 1)))
+    const unsigned collections = 1u << SIM_TX_HASH | 1u << SIM_TX_MIXED;
+    bool in_steps = sim->transactions.exceeds_write && (collections >> step->key & 1);
+    bool is_early =
+        op->early || (sim->transactions.exceeds_write && writes_of(op, collections) > 0);
+    if (!in_steps && (step->writes > 1 || (!is_early && writes_of(op, 1u << step->key) > 1)))
         sim_oracle_fail(&sim->oracle, "operation %d writes key %d twice", number, step->key);
     if (op->answered && op->outcome == GR_REJECTED)
         sim_oracle_fail(&sim->oracle, "operation %d writes after it was rejected", number);

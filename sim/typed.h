@@ -48,12 +48,14 @@ struct sim_typed_op {
     // For each node: its unanswered requests, and when one of them began. An answer is taken to be for the oldest.
     uint8_t open[SIM_NODES_MAX];
     int64_t open_ns[SIM_NODES_MAX], latest_ns[SIM_NODES_MAX];
-    struct sim_typed_set saw;  // the writes that it has read
-    struct gr_record state;    // its last read
-    struct sim_typed_set last; // the writes in its last read
-    int winner;                // the SET whose value its last read showed, if it showed one
-    bool read;                 // it has,
-    enum gr_type shown;        // and this is what the key was
+    struct sim_typed_set saw;         // the writes that it has read
+    struct sim_typed_set attempt_saw; // likewise in its last attempt,
+    uint64_t attempt;                 // which is this transaction, or 0
+    struct gr_record state;           // its last read
+    struct sim_typed_set last;        // the writes in its last read
+    int winner;                       // the SET whose value its last read showed, if it showed one
+    bool read;                        // it has,
+    enum gr_type shown;               // and this is what the key was
     uint64_t present_at[SIM_TYPED_NAMES]; // when the disks were last found to have it
     uint8_t verified; // names that had to be on the disks just before a blind removal, and were
     // typed_losses.c

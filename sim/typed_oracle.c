@@ -10,7 +10,8 @@
 //   typed_oracle-3  An acknowledged write is present, unless a command that replaces it may have seen it.
 //       This is also checked on the disks just before anything that removes writes without reading them:
 //       a flush, a plain SET, the removal of an expired key, or an increment with a token.
-//   typed_oracle-4  A write that an acknowledged command read and replaced is absent.
+//   typed_oracle-4  A write that an acknowledged command read and replaced is absent. An attempt that
+//       has lost its lock replaces nothing (solo-2).
 //   typed_oracle-5  No spent share (one that a reset has fully observed) remains for an incarnation that
 //       is still running. A share that it opened without an owner waits for the horizon (ownerless-2).
 //   typed_oracle-6  A flush that all members answered removes everything that was acknowledged before it
@@ -168,8 +169,13 @@ void sim_typed_saw(struct sim *sim, const struct gr_request *request, const stru
     struct sim_typed_set saw = sim_typed_decode(typed, op->key, &state);
     if (saw.unsound)
         sim_oracle_fail(&sim->oracle, "typed %d reads a sum that no increments make", number);
-    for (int i = 0; i < typed->count; i++)
+    if (op->attempt != request->transaction.number)
+        op->attempt_saw = (struct sim_typed_set){0};
+    op->attempt = request->transaction.number;
+    for (int i = 0; i < typed->count; i++) {
         op->saw.names[i] |= saw.names[i];
+        op->attempt_saw.names[i] |= saw.names[i];
+    }
     sim_typed_note_misread(sim, op);
     if (op->verb == GR_VERB_ADD && op->key != SIM_KEY_MIXED)
         return; // it replaces nothing
@@ -316,9 +322,9 @@ static struct fate find_fate(const struct sim_typed *typed, int number, int name
         if (by->verb == GR_VERB_SET && !by->nx && by->armed && (by->over == 0 || number < by->over))
             fate.unread = SIM_EXCUSED_OVERWRITE;
         // Which data is hidden depends on the read, and the command decides on its last one.
-        bool removes =
-            replaces_shown(by, write, number, name) ? saw : by->last.names[number] >> name & 1;
-        if (removes && by->done)
+        const struct sim_typed_set *removed =
+            replaces_shown(by, write, number, name) ? &by->attempt_saw : &by->last;
+        if ((removed->names[number] >> name & 1) && by->done)
             note_removal(&fate, by, number, name);
     }
     return fate;
