@@ -20,7 +20,7 @@ enum {
     ROW_BYTES = 64,        // that a row costs besides its key and value
     PAUSE_FACTOR = 3,
     PAUSE_NS_MAX = 50000000,
-    SPARE_TABLES = 2,
+    SPARE_TABLES = 3, // a restart can delay the start of a compaction by two tables
 };
 
 // Stores of one process share the compaction thread.
