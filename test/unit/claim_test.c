@@ -86,6 +86,21 @@ static void a_stuck_command_follows_the_claimant(void)
     trio_expect(C, "GET k", "acb");
 }
 
+// claim-10.
+static void a_claim_ends_with_its_sender(void)
+{
+    trio_drop(GR_MSG_BID, true);
+    trio_begin(C, "APPEND k a");
+    trio_pass(10);
+    trio_cut(C);
+    trio_pass(100);
+    trio_drop(GR_MSG_BID, false);
+    trio_expect(C, "", "-INCOMPLETE");
+    trio_expect(B, "APPEND k b", "1");
+    trio_mend();
+    trio_everywhere("GET k", "b");
+}
+
 // adopt-5. R and W are 3.
 static void n_shrinks_during_a_claim(void)
 {
@@ -282,6 +297,8 @@ int main(void)
         {"a waiting reply refuses no claim", a_waiting_reply_refuses_no_claim, 2, {GR_CANARY_NONE}},
         {"a stuck command follows the claimant", a_stuck_command_follows_the_claimant, 2,
             {GR_CANARY_STUCK_RUNS}},
+        {"a claim ends with its sender", a_claim_ends_with_its_sender, 2,
+            {GR_CANARY_ORPHAN_CLAIMS}},
         {"N shrinks during a claim", n_shrinks_during_a_claim, 3, {0}},
         {"N shrinks during a block", n_shrinks_during_a_block, 3, {0}},
         {"claims do not deadlock", claims_do_not_deadlock, 2, {GR_CANARY_CLAIM_WAITS}},

@@ -23,6 +23,8 @@
 //       then tries another coordinator (route-11).
 //   claim-9  It also declines the claim of a node that it has demoted, unless that node reaches a voter that it does
 //       not reach itself. A demoted rival may not decline for this reason, because its judgment is less reliable.
+//   claim-10  A command gives up its claim when the link to its sender is down. Nobody awaits its result, and it
+//       would delay the commands that follow.
 //
 // Owns: the claims, in the arenas of their tasks, and struct gr_coordination. Limits: RIVALS_MAX.
 #include "core/command/execute.h"
@@ -138,6 +140,8 @@ enum gr_claim_verdict gr_claim_ask(struct gr_node *node, struct gr_task *task)
         return GR_CLAIM_GRANTED;
     if (gr_instant_reached(node->now, task->call.deadline))
         return GR_CLAIM_EXPIRED;
+    if (!gr_node_peer_up(node, task->owner.member) && GR_RULE(node, ORPHAN_CLAIMS)) // claim-10
+        return GR_CLAIM_DECLINED;
 
     send_claims(node, task);
     gr_timer_set(
