@@ -309,12 +309,13 @@ def main() -> int:
     runs = int(sys.argv[1]) if len(sys.argv) > 1 else 200
     violation = first_violation(runs, "")
     print(f"not ok - {violation}" if violation else f"ok - the rules hold in {runs} runs")
-    failed = bool(violation)
+    failed = int(bool(violation))
     for mutation, text in MUTATIONS.items():
         violation = first_violation(1000, mutation)
         print(f"ok - {text}: {violation}" if violation else f"not ok - undetected: {text}")
-        failed |= not violation
-    return int(failed)
+        failed += not violation
+    print(f"{1 + len(MUTATIONS) - failed} passed, {failed} failed")
+    return int(failed > 0)
 
 
 if __name__ == "__main__":
