@@ -267,10 +267,11 @@ static const struct gr_metric replication[] = {
         "Members that this node avoids because their disks are slow, separated by spaces. It can "
         "name itself. Absent if there are none.", WHEN(slow_disks)),
     TEXT("gramme_slow_links", NULL, NONE, slow_links,
-        "Likewise those whose links are slow, or that lack CPU time.", WHEN(slow_links)),
+        "Likewise those whose links are slow, or that lack CPU time. Absent if there are none.",
+        WHEN(slow_links)),
     TEXT("gramme_broken_links", NULL, NONE, broken_links,
-        "Likewise those that this node has no link to, although the cluster reports them as alive.",
-        WHEN(broken_links)),
+        "Likewise those that this node has no link to, although the cluster reports them as alive. "
+        "Absent if there are none.", WHEN(broken_links)),
     GAUGE("gramme_partitions", "gramme_ring_partitions", NONE, partitions,
         "Partitions in the cluster."),
     GAUGE("gramme_partitions_under_replicated", "gramme_partitions_under_replicated", NONE, under_replicated,
