@@ -85,6 +85,8 @@ def check_moved(cases: Cases, ports: list[int]) -> None:
         own = next(key for key, slot in slot_of.items() if slots[slot] == ports[0])
         other = next(key for key, slot in slot_of.items() if slots[slot] != ports[0])
         moved = f"MOVED {slot_of[other]} 127.0.0.1:{slots[slot_of[other]]}"
+        wait_until(lambda: isinstance(node.ask("GET", other), RespError), WAIT_S,
+                   "the ring is old enough for redirections")
         cases.equal([str(node.ask(*words)) for words in (("GET", other), ("SET", other, "x"), ("MGET", other, own),
                                                          ("EVAL", "return 1", 1, other))], [moved] * 4,
                     "a command is redirected by its first key")
