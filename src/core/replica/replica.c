@@ -245,10 +245,8 @@ static enum applied merge_in(struct gr_node *node, struct gr_keyop *op,
                                        : gr_record_strip(&node->scratch, &merged, &p->clock);
     bool changed = !gr_record_equal(&after, stored);
     gr_leftover_await(p, &after);
-    if (after.folder != NULL) {
+    if (after.folder != NULL)
         gr_floors_note_unlearned(p, &after);
-        gr_leftover_note_context(node, p, stored, &after);
-    }
     if (learned || changed || op->unreadable || rewrites(node, op, stored))
         gr_write_emit(node, op, read, stored, &after, learns);
     gr_spent_look(node, &op->key, &merged);

@@ -162,6 +162,7 @@ static struct gr_record update_pages(struct gr_node *node, struct gr_keyop *op,
     *pages = *stored->folder->pages;
     gr_pages_take(pages, &op->key, stored);
     gr_pages_add(pages, &op->key, after);
+    gr_leftover_note_context(node, &node->partition[op->partition], stored, after);
     if (op->kind == GR_KEYOP_CLEAR && op->step == GR_STEP_HEAD)
         pages->floors = op->floors; // steps-3
     struct gr_record record = with_rows(node, stored, after, GR_ROWS_PAGED);
