@@ -260,6 +260,13 @@ static bool search_with_hints(struct search *search)
     return is_found;
 }
 
+// The search finds an order, or fails at a later entry than `stuck`.
+static bool gets_further(struct search *search, size_t capacity_max, const struct entry *stuck)
+{
+    return search_within(search, capacity_max) ||
+           (search->stuck != NULL && search->stuck->ended_ns > stuck->ended_ns);
+}
+
 // Lets one indeterminate entry take effect as late as the entry that no order explains. False: none helps.
 static bool extend_one(struct search *search, const struct entry *stuck)
 {
@@ -268,7 +275,7 @@ static bool extend_one(struct search *search, const struct entry *stuck)
         if (!entry->is_optional || ended_ns >= stuck->ended_ns)
             continue;
         entry->ended_ns = stuck->ended_ns;
-        if (search_within(search, SEEN_MAX / 64) || search->stuck->ended_ns > stuck->ended_ns)
+        if (gets_further(search, SEEN_MAX / 64, stuck))
             return true;
         entry->ended_ns = ended_ns;
     }
@@ -283,7 +290,7 @@ static bool extend_several(struct search *search, const struct entry *stuck)
         if (!entry->is_optional || entry->ended_ns >= stuck->ended_ns)
             continue;
         entry->ended_ns = stuck->ended_ns;
-        if (search_within(search, SEEN_MAX) || search->stuck->ended_ns > stuck->ended_ns)
+        if (gets_further(search, SEEN_MAX, stuck))
             return true;
         if (++count == SEVERAL_MAX || is_exhausted(search))
             break;
@@ -301,6 +308,7 @@ static const struct entry *find_unexplained(struct search *search)
         if (search_within(search, SEEN_MAX))
             return NULL;
         stuck = search->stuck;
+        gr_assert(stuck != NULL);
     } while (extend_one(search, stuck) || extend_several(search, stuck));
     for (int i = 0; i < search->count; i++)
         if (search->entry[i].is_optional)
