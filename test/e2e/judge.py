@@ -15,6 +15,12 @@ def was_in_flight(op: dict[str, Any], faults: Sequence[dict[str, Any]]) -> bool:
         op["start"] - IN_FLIGHT_S <= fault["time"] <= op["end"] for fault in faults)
 
 
+def describe_time(op: dict[str, Any], states: Sequence[dict[str, Any]]) -> str:
+    earlier = [state for state in states if state["time"] <= op["end"]]
+    since = f", {op['start'] - earlier[-1]['time']:.2f} s after \"{earlier[-1]['what']}\"" if earlier else ""
+    return f"for {op['end'] - op['start']:.2f} s{since}"
+
+
 def judge(cases: Cases, history: list[dict[str, Any]]) -> None:
     """No write is lost, no deleted value reappears, and clients of the nodes that keep running see no error.
 
@@ -31,5 +37,6 @@ def judge(cases: Cases, history: list[dict[str, Any]]) -> None:
               and not op.get("error", "").startswith("LOADING")]
     kills = [state for state in checker.states if state["what"].endswith(" is killed")]
     errors = [op for op in errors if not was_in_flight(op, kills)]
-    story = "\n".join(f"{op['op']} {op['key']} through n{op['node']}: {op.get('error')}" for op in errors[:10])
+    story = "\n".join(f"{op['op']} {op['key']} through n{op['node']}, {describe_time(op, checker.states)}: "
+                      f"{op.get('error')}" for op in errors[:10])
     cases.ok(not errors, "no client that asks another node sees an error", f"{len(errors)}:\n{story}")
