@@ -7,7 +7,7 @@
 #include "store/rocks.h"
 #include "test/store/support.h"
 
-enum { ROWS = 100, VALUE_BYTES = 4096, BEHIND_TABLES = 14 };
+enum { ROWS = 100, VALUE_BYTES = 4096, BEHIND_TABLES = 15 };
 
 static atomic_bool is_contended;
 static atomic_long preemptions, pauses;
