@@ -20,14 +20,14 @@ static void repair_one_member(int from, int to)
 {
     trio_cut(A + B + C - from - to);
     alone(from, "ZADD z 50 late", "1");
-    trio_delay(to, true);
-    trio_hold_syncs(true); // the head is merged after the sync of the member
+    trio_slow(to, (struct trio_slowness){.read_ms = 20}); // the head waits for the member's write
+    uint64_t writes = trio_reached(to, GR_PROBE_PAGES_COLLECTED);
     trio_link(from, to, true);
-    for (int ms = 0; ms < REPAIR_MS_MAX && stored_count(to, "z") == MEMBERS; ms += 10)
+    for (int ms = 0; ms < REPAIR_MS_MAX && trio_reached(to, GR_PROBE_PAGES_COLLECTED) == writes;
+         ms += 10)
         trio_pass(10);
     trio_link(from, to, false);
-    trio_delay(to, false);
-    trio_hold_syncs(false);
+    trio_slow(to, (struct trio_slowness){0});
     trio_pass(2 * TRIO_DELAY_MS);
     trio_check(stored_count(to, "z") == MEMBERS + 1, "the member has arrived");
 }
