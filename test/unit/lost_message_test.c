@@ -40,21 +40,19 @@ static bool lose_answers_under_a_lock(
 static void repeats_the_read_of_a_coordinator(void)
 {
     use_tiny_sizes(GR_WRITE_ELEMENTS);
-    trio_expect(A, "ZADD z 1 a 2 b 3 c 4 d 5 e 6 f", "6");
+    trio_expect(A, "RPUSH l a b c d e f", "6");
     trio_cut(A);
-    trio_restart(A);
-    trio_cut(A);
-    trio_expect(B, "ZADD z 7 late", "1");
+    trio_expect(B, "RPUSH l g", "7");
+    trio_heal();
     trio_cut(C);
-    trio_link(A, B, true);
     trio_watch(lose_answers_under_a_lock);
-    trio_begin(A, "ZREM z late");
+    trio_begin(A, "RPOP l");
     trio_pass(ACTIVITY_MS);
     trio_watch(NULL);
     trio_check(gr_node_stats(trio_node(A)).locks == 1, "the command waits under its lock");
     trio_drop(GR_MSG_STATE, false);
     trio_expect(B, "INCR n", "1");
-    trio_expect(A, "", "1");
+    trio_expect(A, "", "g");
 }
 
 // route-8. The block has the lock of z when it asks for a second member.
