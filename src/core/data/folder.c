@@ -233,7 +233,7 @@ uint32_t gr_names_sort(struct gr_bytes *name, uint32_t count)
     return kept;
 }
 
-struct gr_scope gr_scope_copy(struct gr_arena *arena, const struct gr_scope *scope)
+struct gr_scope gr_scope_copy_names(struct gr_arena *arena, const struct gr_scope *scope)
 {
     struct gr_scope copy = *scope;
     if (scope->section != NULL)

@@ -44,7 +44,13 @@ static inline bool gr_scope_selects(const struct gr_scope *scope)
 
 // Sorts names for a scope and drops duplicates. Returns how many are left.
 uint32_t gr_names_sort(struct gr_bytes *name, uint32_t count);
-struct gr_scope gr_scope_copy(struct gr_arena *arena, const struct gr_scope *scope);
+struct gr_scope gr_scope_copy_names(struct gr_arena *arena, const struct gr_scope *scope);
+// Most scopes borrow nothing.
+static inline struct gr_scope gr_scope_copy(struct gr_arena *arena, const struct gr_scope *scope)
+{
+    return scope->count == 0 && scope->section == NULL ? *scope : gr_scope_copy_names(arena, scope);
+}
+
 // What must have been read of a key for this write to be merged into it (folder-4).
 struct gr_scope gr_scope_of(struct gr_arena *arena, const struct gr_record *write);
 

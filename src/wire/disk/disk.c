@@ -343,22 +343,28 @@ static void write_pages(struct gr_writer *value, const struct gr_pages *pages)
     gr_write_bytes(value, gr_bytes(&little, sizeof little));
 }
 
+// Sets the format of a collection's row, and appends what follows the record in that format.
+static void write_layout(struct gr_writer *value, const struct gr_folder *folder)
+{
+    value->data[0] = GR_DISK_FORMAT_LAYOUT;
+    if (folder->rest.paged)
+        write_pages(value, folder->pages);
+    if (folder->generation != 0) {
+        gr_assert(folder->layout != GR_ROWS_INLINE);
+        value->data[0] += GR_DISK_FORMAT_GENERATION;
+        gr_write_u64(value, folder->generation);
+    }
+    if (folder->rest.paged && folder->needs_expiry_row)
+        gr_write_u8(value, GR_DISK_HAS_EXPIRY_ROW);
+}
+
 void gr_disk_put_record(struct gr_writer *value, struct gr_bytes row_key,
     const struct gr_record *record, const struct gr_disk_sink *sink)
 {
     value_begin(value);
-    if (record->folder != NULL && record->folder->layout != GR_ROWS_BY_NAME)
-        value->data[0] = GR_DISK_FORMAT_LAYOUT;
     write_fields(value, record);
-    if (gr_record_is_paged(record))
-        write_pages(value, record->folder->pages);
-    if (record->folder != NULL && record->folder->generation != 0) {
-        gr_assert(value->data[0] != GR_DISK_FORMAT && record->folder->layout != GR_ROWS_INLINE);
-        value->data[0] += GR_DISK_FORMAT_GENERATION;
-        gr_write_u64(value, record->folder->generation);
-    }
-    if (gr_record_is_paged(record) && record->folder->needs_expiry_row)
-        gr_write_u8(value, GR_DISK_HAS_EXPIRY_ROW);
+    if (record->folder != NULL && record->folder->layout != GR_ROWS_BY_NAME)
+        write_layout(value, record->folder);
     value_end(value, row_key, sink);
 }
 
