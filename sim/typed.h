@@ -49,8 +49,8 @@ struct sim_typed_op {
     uint8_t open[SIM_NODES_MAX];
     int64_t open_ns[SIM_NODES_MAX], latest_ns[SIM_NODES_MAX];
     struct sim_typed_set saw;         // the writes that it has read
-    struct sim_typed_set attempt_saw; // likewise in its last attempt,
-    uint64_t attempt;                 // which is this transaction, or 0
+    struct sim_typed_set attempt_saw; // the writes that its last attempt has read
+    uint64_t attempt;                 // the transaction of that attempt, or 0
     struct gr_record state;           // its last read
     struct sim_typed_set last;        // the writes in its last read
     int winner;                       // the SET whose value its last read showed, if it showed one

@@ -281,8 +281,8 @@ struct gr_store_write {
     const struct gr_hint *hint;    // hints that are kept, or with hint_remove, are no longer
     uint32_t hint_count;
     bool hint_remove;
-    bool may_split;      // its rows may use data format 6, as split values do (GR_SPOKEN_SPLIT)
-    bool pending_remove; // that row and those before it are deleted
+    bool may_split;                       // its rows may use data format 6 (GR_SPOKEN_SPLIT)
+    bool pending_remove;                  // that row and those before it are deleted
     const struct gr_pending_row *pending; // or NULL
     const struct gr_garbage *garbage;     // these rows are deleted; or NULL
     const struct gr_voter_row *voter;     // the partition's new voter row, or NULL

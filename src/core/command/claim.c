@@ -23,8 +23,8 @@
 //       then tries another coordinator (route-11).
 //   claim-9  It also declines the claim of a node that it has demoted, unless that node reaches a voter that it does
 //       not reach itself. A demoted rival may not decline for this reason, because its judgment is less reliable.
-//   claim-10  A command gives up its claim when the link to its sender is down. Nobody awaits its result, and it
-//       would delay the commands that follow.
+//   claim-10  A command gives up its claim when the link to its sender is down. Nobody awaits its result.
+//       The command would only delay later ones.
 //
 // Owns: the claims, in the arenas of their tasks, and struct gr_coordination. Limits: RIVALS_MAX.
 #include "core/command/execute.h"

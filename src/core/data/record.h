@@ -125,7 +125,7 @@ struct gr_folder {
     const struct gr_element *element;
     uint32_t count;
     struct gr_census rest;
-    bool needs_expiry_row;        // only of the row of a paged key (pages-1)
+    bool needs_expiry_row;        // the row of a paged key says that one exists (pages-1)
     enum gr_row_layout layout;    // only of a stored record,
     const struct gr_pages *pages; // and only if that is GR_ROWS_PAGED
     struct gr_shared *shared; // of a wide write: the owner of its elements (wide_write-1); or NULL

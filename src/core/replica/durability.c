@@ -15,8 +15,8 @@
 //       the first come after all of the second, whatever the mode was when they were written.
 //   durability-4  In `commit` whoever coordinates asks every replica for what is durable, as DW
 //       does: who has not heard yet that this is the mode waits for its disk all the same.
-//   durability-5  A repair write does not wait for the disk, and reports its end once. The clock that
-//       claims its contents is written later.
+//   durability-5  A repair write does not wait for the disk, because the clock that claims its contents is
+//       written later. Its `stored` callback runs once, possibly before the submit returns.
 //
 // Source: Dynamo §6.1. Owns: an op from gr_keyop_wait to gr_keyop_end. Bounds: ops
 // that wait for the interval hold no values; calls_max of them ask for a sync

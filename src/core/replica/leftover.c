@@ -6,7 +6,7 @@
 // records the lowest counter that a leftover context waits for. This avoids useless sweeps: while a
 // replica is being rebuilt, every key has a leftover context and none can be stripped yet.
 //
-//   leftover-1  If the context of a key grows while some elements were not read, a sweep follows. It removes
+//   leftover-1  If a write extends a key's context without reading all elements, a sweep follows. It removes
 //       the dots that those elements repeat (folder-2). Equal replicas would otherwise have unequal hashes.
 //
 // Owns: p->awaited. Limits: one entry per actor.

@@ -7,7 +7,8 @@
 //
 //   pages-1  The table equals the sums over the element rows. A page that is read whole is checked
 //       against it, so a lost row is never passed on as a removal. The row of the expiry time is in no
-//       page. From data format 6 on, the key's row says that it exists, and every read checks that.
+//       page. A key's row that was written in data format 6 records whether that row exists.
+//       Every read checks this.
 //   pages-2  A page of another state is merged as a change without a key context. An element that
 //       differs gets the other state's whole context. An element that the other state has removed
 //       loses only the siblings that it has here.
