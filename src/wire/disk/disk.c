@@ -365,6 +365,8 @@ void gr_disk_put_record(struct gr_writer *value, struct gr_bytes row_key,
     write_fields(value, record);
     if (record->folder != NULL && record->folder->layout != GR_ROWS_BY_NAME)
         write_layout(value, record->folder);
+    else if (record->folder != NULL)
+        gr_assert(record->folder->generation == 0);
     value_end(value, row_key, sink);
 }
 
