@@ -85,6 +85,7 @@ struct sim_tx_op {
     bool ordered;   // GR_OP_COMMIT
     bool discards;  // it ends with GR_OP_ABORT
     bool early;     // it may commit before its end: it has a barrier
+    bool was_split; // it has written a collection before its commit, because of the write size
     bool spans;     // it was open when a link of its node came up
     bool exclusive; // a plain SET away from the coordinator: nothing else uses the key meanwhile
     bool must;      // succeed

@@ -71,7 +71,7 @@ static void check_order(struct sim *sim, const struct sim_tx_op *op, enum sim_tx
                     number_of(sim, op), number_of(sim, earlier));
 }
 
-static void count_write(struct sim *sim, const struct sim_tx_op *op, struct sim_tx_step *step)
+static void count_write(struct sim *sim, struct sim_tx_op *op, struct sim_tx_step *step)
 {
     int number = number_of(sim, op);
     step->writes++;
@@ -79,8 +79,8 @@ static void count_write(struct sim *sim, const struct sim_tx_op *op, struct sim_
         check_order(sim, op, step->key);
     const unsigned collections = 1u << SIM_TX_HASH | 1u << SIM_TX_MIXED;
     bool in_steps = sim->transactions.exceeds_write && (collections >> step->key & 1);
-    bool is_early =
-        op->early || (sim->transactions.exceeds_write && writes_of(op, collections) > 0);
+    op->was_split |= in_steps && !op->ending;
+    bool is_early = op->early || op->was_split;
     if (!in_steps && (step->writes > 1 || (!is_early && writes_of(op, 1u << step->key) > 1)))
         sim_oracle_fail(&sim->oracle, "operation %d writes key %d twice", number, step->key);
     if (op->answered && op->outcome == GR_REJECTED)
