@@ -128,6 +128,8 @@ static void test_hint_ranges(void **state)
             assert_true(within(gr_disk_range_hints(&arena, owners[k], 0), row) == own);
             assert_true(within(gr_disk_range_hints(&arena, owners[k], cursor), row) == own);
             assert_false(within(gr_disk_range_hints(&arena, owners[k], cursor + 1), row));
+            assert_true(within(gr_disk_range_hints_at(&arena, owners[k], cursor), row) == own);
+            assert_false(within(gr_disk_range_hints_at(&arena, owners[k], cursor - 1), row));
         }
         assert_true(within(gr_disk_range_kind(&arena, GR_DISK_HINT), row));
         assert_false(within(gr_disk_range_kind(&arena, GR_DISK_PARTITION), row));

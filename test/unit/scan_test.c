@@ -160,6 +160,21 @@ static void damage(struct gr_bytes row_key)
     gr_store_batch_free(batch);
 }
 
+// The later rows can be the tombstones of all hints of an earlier outage. A corrupt row shows whether they are read.
+static void test_one_key_reads_no_later_row(void **state)
+{
+    (void)state;
+    struct gr_key key = key_of("a");
+    damage(gr_disk_range_hints(&arena, 1, gr_cursor_of(key.slot, key.hash) + 1).from);
+    for (uint32_t hints = 0; hints <= 1; hints++) {
+        struct gr_scan_page page = {.kind = GR_SCAN_HINTS, .owner = 1, .key = key, .limit = 10};
+        assert_int_equal(run(&page), GR_OK);
+        assert_int_equal(page.hint_count, hints);
+        assert_true(page.end == GR_CURSOR_END);
+        write_hint(1, "a", hints + 1, 1);
+    }
+}
+
 // A page with values leaves out those that would fill it alone: what is large goes by itself.
 static void test_whole(void **state)
 {
@@ -244,6 +259,7 @@ int main(void)
         cmocka_unit_test_setup_teardown(test_pages, set_up, tear_down),
         cmocka_unit_test_setup_teardown(test_bytes_end_a_page, set_up, tear_down),
         cmocka_unit_test_setup_teardown(test_one_key, set_up, tear_down),
+        cmocka_unit_test_setup_teardown(test_one_key_reads_no_later_row, set_up, tear_down),
         cmocka_unit_test_setup_teardown(test_whole, set_up, tear_down),
         cmocka_unit_test_setup_teardown(test_load, set_up, tear_down),
     };

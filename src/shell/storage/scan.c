@@ -178,14 +178,25 @@ static struct gr_disk_range range_of(
     gr_unreachable("kind of scan");
 }
 
+static struct gr_store_scan *open_hints(struct gr_store *store, struct gr_store_snapshot *snapshot,
+    struct gr_arena *arena, const struct gr_scan_page *page)
+{
+    if (page->key.key.size == 0) {
+        struct gr_disk_range all = gr_disk_range_hints(arena, page->owner, page->cursor);
+        return gr_store_scan_open(store, snapshot, all.from, all.to);
+    }
+    // A wider range would make each read step over the tombstones of delivered hints.
+    struct gr_disk_range own =
+        gr_disk_range_hints_at(arena, page->owner, gr_cursor_of(page->key.slot, page->key.hash));
+    return gr_store_range_open(store, snapshot, own.from, own.to, false);
+}
+
 // Hints owed to one member: of one key, or a page from a cursor on.
 static enum gr_err run_hints(struct gr_store *store, struct gr_store_snapshot *snapshot,
     struct gr_arena *arena, struct gr_scan_page *page)
 {
     bool one_key = page->key.key.size > 0;
-    gr_cursor from = one_key ? gr_cursor_of(page->key.slot, page->key.hash) : page->cursor;
-    struct gr_disk_range range = gr_disk_range_hints(arena, page->owner, from);
-    struct gr_store_scan *scan = gr_store_scan_open(store, snapshot, range.from, range.to);
+    struct gr_store_scan *scan = open_hints(store, snapshot, arena, page);
     struct gr_bytes row_key, value;
     uint32_t capacity = 0;
     size_t bytes = 0;
@@ -196,11 +207,8 @@ static enum gr_err run_hints(struct gr_store *store, struct gr_store_snapshot *s
         err = gr_disk_read_hint(row_key, value, arena, &hint);
         if (err != GR_OK)
             break;
-        gr_cursor at = gr_cursor_of(hint.key.slot, hint.key.hash);
-        if (one_key && at > from)
-            break;
         if (page->hint_count >= page->limit || bytes >= GR_HINT_PAGE_BYTES) {
-            page->end = at;
+            page->end = gr_cursor_of(hint.key.slot, hint.key.hash);
             break;
         }
         if (one_key && !gr_key_equal(&hint.key, &page->key))

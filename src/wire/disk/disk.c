@@ -236,16 +236,28 @@ struct gr_disk_range gr_disk_range_leftover(
     return range;
 }
 
+static struct gr_bytes hint_cursor_key(struct gr_arena *arena, uint64_t owner, gr_cursor cursor)
+{
+    gr_assert(owner <= GR_MEMBER_ID_MAX && cursor <= GR_CURSOR_END);
+    struct gr_writer key = key_begin(arena, GR_DISK_HINT, 8 + 2 + 8);
+    gr_write_u64_big(&key, owner);
+    gr_write_u16_big(&key, (uint16_t)(cursor >> 38));
+    gr_write_u64_big(&key, cursor << 26);
+    return key_end(&key);
+}
+
 struct gr_disk_range gr_disk_range_hints(struct gr_arena *arena, uint64_t owner, gr_cursor cursor)
 {
-    gr_assert(owner <= GR_MEMBER_ID_MAX);
-    struct gr_writer from = key_begin(arena, GR_DISK_HINT, 8 + 2 + 8);
     struct gr_writer to = key_begin(arena, GR_DISK_HINT, 8);
-    gr_write_u64_big(&from, owner);
-    gr_write_u16_big(&from, (uint16_t)(cursor >> 38));
-    gr_write_u64_big(&from, cursor << 26);
     gr_write_u64_big(&to, owner + 1);
-    return (struct gr_disk_range){key_end(&from), key_end(&to)};
+    return (struct gr_disk_range){hint_cursor_key(arena, owner, cursor), key_end(&to)};
+}
+
+struct gr_disk_range gr_disk_range_hints_at(
+    struct gr_arena *arena, uint64_t owner, gr_cursor cursor)
+{
+    return (struct gr_disk_range){
+        hint_cursor_key(arena, owner, cursor), hint_cursor_key(arena, owner, cursor + 1)};
 }
 
 struct gr_disk_range gr_disk_range_due(

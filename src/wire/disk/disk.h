@@ -109,6 +109,9 @@ struct gr_disk_range gr_disk_range_leftover(
     struct gr_arena *arena, uint32_t partition, const struct gr_key *after);
 // The hints owed to a member, from a cursor on: 0 means all of them.
 struct gr_disk_range gr_disk_range_hints(struct gr_arena *arena, uint64_t owner, gr_cursor cursor);
+// Only those at that cursor.
+struct gr_disk_range gr_disk_range_hints_at(
+    struct gr_arena *arena, uint64_t owner, gr_cursor cursor);
 // The due rows of every minute that is over at `wall`: all that they name is due then.
 // `after`, with the minute `due`, as above. Without `after`, the range starts at that minute.
 struct gr_disk_range gr_disk_range_due(
