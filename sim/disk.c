@@ -552,8 +552,9 @@ void sim_disk_scan(struct sim_disk *disk, uint32_t partitions, const struct gr_e
         break;
     case GR_SCAN_HINTS:
         page.end = GR_CURSOR_END;
-        sim_disk_walk(disk, gr_disk_range_hints(arena, effect->owner, effect->cursor), arena,
-            hint_row, &page);
+        if (!effect->is_empty)
+            sim_disk_walk(disk, gr_disk_range_hints(arena, effect->owner, effect->cursor), arena,
+                hint_row, &page);
         ret->cursor = page.end;
         ret->hint = page.hint;
         ret->hint_count = page.hint_count;

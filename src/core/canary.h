@@ -320,6 +320,7 @@
     X(CREDIT_UNDISTURBING, "credit-undisturbing", "unit/throttle", "the delay of work that credit pays for raises the baseline") \
     X(NEVER_STRAINED, "never-strained", "unit/recovery", "pages of hints grow although they delay requests") \
     X(HINT_CREDIT_SAVED, "hint-credit-saved", "unit/recovery", "the writes of an outage pay for a burst of hints") \
+    X(HINT_FILTER_EARLY, "hint-filter-early", "unit/hint", "the delivery of one hint hides the others from reads") \
     X(NO_SLOW_START, "no-slow-start", "unit/throttle", "background work starts at full speed under client load") \
     X(NO_PROBATION, "no-probation", "unit/command", "a peer with a slow link is declared silent again and again") \
     X(SLOW_FETCH, "slow-fetch", "unit/command", "a coordinator reads twice from a slow replica") \

@@ -270,6 +270,7 @@ struct gr_node {
     struct gr_owed **owed;           // one for each member that anything was owed to
     uint32_t owed_count;
     uint64_t hint_bytes;                  // of all what is owed
+    uint8_t *hint_filter;                 // NULL while there are no hints (hint_read-1)
     struct gr_instant hints_arrive_until; // compare-6
     struct gr_list late;                  // calls that have answered
     struct gr_cache cache;

@@ -326,11 +326,12 @@ struct gr_effect {
     enum gr_scan_kind scan;
     uint32_t partition;
     gr_cursor cursor;
-    bool lenient;         // SCAN of GR_SCAN_RECORDS: a row that is not what was written is shown as
-                          // unreadable, and does not fail the page
-    bool whole;           // SCAN of GR_SCAN_RECORDS: with values; the page ends soon behind
-                          // GR_PAGE_BYTES of them
-    bool no_fill;         // SCAN of GR_SCAN_RECORDS: the answer needs no `context`
+    bool lenient;  // SCAN of GR_SCAN_RECORDS: a row that is not what was written is shown as
+                   // unreadable, and does not fail the page
+    bool whole;    // SCAN of GR_SCAN_RECORDS: with values; the page ends soon behind
+                   // GR_PAGE_BYTES of them
+    bool no_fill;  // SCAN of GR_SCAN_RECORDS: the answer needs no `context`
+    bool is_empty; // SCAN of GR_SCAN_HINTS: `key` has none, so the host answers without the store
     gr_cursor cursor_end; // SCAN of GR_SCAN_RECORDS: nothing from here on; 0 = the partition's end
     uint32_t limit;
     struct gr_wall wall;

@@ -58,7 +58,9 @@ struct world {
     struct gr_dot asked[HINTS_MAX]; // by number of the question: the dot that a peer wants kept
     uint64_t tickets;
     bool calm, up[MEMBERS];
-    struct gr_arena arena; // of the run
+    enum gr_canary canary;
+    uint32_t unscanned, hidden; // reads that needed no scan; those of them whose key had a hint
+    struct gr_arena arena;      // of the run
 };
 
 static bool chance(struct world *world, uint32_t per_mille)
@@ -143,6 +145,15 @@ static void promise(struct world *world, const struct gr_dot *dot)
     assert_true(found);
 }
 
+// hint_read-1.
+static void check_unscanned(struct world *world, const struct gr_effect *scan)
+{
+    world->unscanned++;
+    for (uint32_t i = 0; i < world->hint_count; i++)
+        world->hidden +=
+            !world->hint[i].removed && gr_key_equal(&world->hint[i].hint.key, &scan->key);
+}
+
 static void emit(void *host, const struct gr_effect *effect)
 {
     struct world *world = host;
@@ -153,6 +164,8 @@ static void emit(void *host, const struct gr_effect *effect)
         promise(world, &world->asked[m->id]);
     bool asks = effect->type == GR_EFFECT_SCAN && effect->scan == GR_SCAN_HINTS;
     bool sends = effect->type == GR_EFFECT_SEND && m->type == GR_MSG_DELTA;
+    if (asks && effect->is_empty)
+        check_unscanned(world, effect);
     if (!asks && !sends)
         return;
     assert_true(world->pending_count < PENDING_MAX);
@@ -307,6 +320,16 @@ static void peer_asks(struct world *world)
     say(world, peer, &m);
 }
 
+static void peer_reads(struct world *world)
+{
+    uint16_t peer = (uint16_t)(SELF + 1 + below(world, MEMBERS - 1)) % MEMBERS;
+    struct gr_message m = {.type = GR_MSG_READ, .id = 1, .key = world->key[below(world, KEYS)]};
+    uint32_t partition = gr_ring_partition(&world->ring, m.key.slot);
+    m.owed_to = id_of(world, gr_ring_owners(&world->ring, partition)[below(world, world->ring.n)]);
+    if (world->up[peer])
+        say(world, peer, &m);
+}
+
 static void client_asks(struct world *world)
 {
     if (world->hint_count + 20 > HINTS_MAX)
@@ -344,6 +367,7 @@ static void start(struct world *world, uint64_t seed)
     config.actor = (struct gr_actor){SELF, ++world->run};
     config.run = world->run;
     config.seed = seed;
+    config.canary = world->canary;
     config.ring = &world->ring;
     config.hint_bytes_max = 3000 + 100 * below(world, 300);
     world->node = gr_node_new(&config);
@@ -382,12 +406,12 @@ static void any_event(struct world *world)
         pass_time(world, below(world, 300));
 }
 
-static void begin(struct world *world, uint64_t seed)
+static void begin(struct world *world, uint64_t seed, enum gr_canary canary)
 {
     static const char *const name[] = {
         "foo", "{foo}2", "bar", "baz", "a", "b", "c", "d", "e", "f", "g", "h", "i", "j"};
     static struct gr_member member[MEMBERS];
-    *world = (struct world){.run = 0};
+    *world = (struct world){.canary = canary};
     gr_random_init(&world->random, seed);
     gr_ring_init(&world->ring, 8, 3, member, MEMBERS);
     int count = 0;
@@ -425,7 +449,7 @@ static void test_nothing_is_lost(void **state)
     (void)state;
     uint64_t promised = 0, delivered = 0, refused = 0;
     for (uint64_t seed = 1; seed <= 150; seed++) {
-        begin(&world, seed);
+        begin(&world, seed, GR_CANARY_NONE);
         for (int i = 0; i < STEPS; i++) {
             any_event(&world);
             if (chance(&world, 4)) {
@@ -458,8 +482,49 @@ static void test_nothing_is_lost(void **state)
     assert_true(promised > 1000 && delivered > promised && refused > 100); // else it shows little
 }
 
+// The number of hints that reads have missed.
+static uint32_t hidden_hints(enum gr_canary canary)
+{
+    uint32_t unscanned = 0, hidden = 0;
+    for (uint64_t seed = 1; seed <= 50; seed++) {
+        begin(&world, seed, canary);
+        for (int i = 0; i < STEPS; i++) {
+            any_event(&world);
+            if (chance(&world, 4)) {
+                gr_node_free(world.node);
+                crash(&world);
+                start(&world, seed);
+            }
+            if (chance(&world, 100))
+                peer_reads(&world);
+        }
+        unscanned += world.unscanned;
+        hidden += world.hidden;
+        end(&world);
+    }
+    assert_true(unscanned > 100);
+    return hidden;
+}
+
+static void test_only_keys_without_hints_skip_the_store(void **state)
+{
+    (void)state;
+    assert_int_equal(hidden_hints(GR_CANARY_NONE), 0);
+}
+
+static void test_early_clearing_is_noticed(void **state)
+{
+    (void)state;
+    assert_true(hidden_hints(GR_CANARY_HINT_FILTER_EARLY) > 0);
+    print_message("# notices %s\n", gr_canary_name(GR_CANARY_HINT_FILTER_EARLY));
+}
+
 int main(void)
 {
-    const struct CMUnitTest tests[] = {cmocka_unit_test(test_nothing_is_lost)};
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(test_nothing_is_lost),
+        cmocka_unit_test(test_only_keys_without_hints_skip_the_store),
+        cmocka_unit_test(test_early_clearing_is_noticed),
+    };
     return cmocka_run_group_tests_name("hint", tests, NULL, NULL);
 }

@@ -32,7 +32,7 @@ unit_tests = [
     ['pace', gr_core_dep],
     ['repair', gr_core_dep],
     ['node', gr_core_dep],
-    ['hint', gr_core_dep],
+    ['hint', gr_core_canaries_dep],
     ['holder', gr_core_dep],
     ['node_ids', gr_core_dep],
     ['frame', gr_wire_dep],

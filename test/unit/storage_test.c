@@ -153,6 +153,21 @@ static void test_a_slow_engine(void **state)
     assert_int_equal(gr_storage_failed(storage), GR_OK);
 }
 
+static void test_an_empty_scan_waits_for_no_write(void **state)
+{
+    (void)state;
+    struct gr_effect effect = {
+        .type = GR_EFFECT_SCAN, .ticket = 7, .scan = GR_SCAN_HINTS, .is_empty = true};
+    apply_fault = GR_ERR_STALLED;
+    put("a", "1");
+    gr_storage_scan(storage, &effect);
+    gr_storage_commit(storage);
+    struct gr_event event = turn_until(GR_EVENT_SCAN_DONE);
+    assert_true(event.ticket == 7 && event.status == GR_OK);
+    assert_true(event.hint_count == 0 && event.cursor == GR_CURSOR_END);
+    apply_fault = GR_OK;
+}
+
 // rocksdb-7: the node is told when it lasts, and when it is over.
 static void test_a_stall_that_lasts(void **state)
 {
@@ -542,6 +557,7 @@ int main(void)
         cmocka_unit_test_setup_teardown(test_synced_says_what_is_durable, set_up, tear_down),
         cmocka_unit_test_setup_teardown(test_many_commits_in_one_sync, set_up, tear_down),
         cmocka_unit_test_setup_teardown(test_a_slow_engine, set_up, tear_down),
+        cmocka_unit_test_setup_teardown(test_an_empty_scan_waits_for_no_write, set_up, tear_down),
         cmocka_unit_test_setup_teardown(test_a_stall_that_lasts, set_up, tear_down),
         cmocka_unit_test_setup_teardown(test_stalled_copies_are_read, set_up, tear_down),
         cmocka_unit_test_setup_teardown(test_a_stall_ends_badly, set_up, tear_down),

@@ -293,7 +293,7 @@ GR_MUST_USE enum gr_err gr_hint_keep(struct gr_node *node, const struct gr_messa
 void gr_hint_on_message(struct gr_node *node, uint16_t peer, const struct gr_message *message);
 // Returns the pending hints for the member with that id. Creates the entry if there is none.
 struct gr_owed *gr_hint_owed(struct gr_node *node, uint64_t owner);
-// Registers the dots of a new hint, or of one found at startup, for pruning and flushes.
+// Registers a new hint, or one found at startup, for pruning, flushes and reads.
 void gr_hint_loaded(struct gr_node *node, const struct gr_hint *hint);
 // Handles a store completion. Returns false if the ticket belongs to another module.
 bool gr_hint_on_done(struct gr_node *node, const struct gr_event *event);
@@ -330,6 +330,9 @@ GR_MUST_USE enum gr_err gr_hint_show(
     struct gr_node *node, uint16_t peer, const struct gr_message *message);
 // Handles a store completion. Returns false if the ticket belongs to another module.
 bool gr_hint_read_on_done(struct gr_node *node, const struct gr_event *event);
+// Maintain the filter of the keys that have hints (hint_read-1).
+void gr_hint_filter_add(struct gr_node *node, const struct gr_key *key);
+void gr_hint_filter_clear(struct gr_node *node);
 void gr_hint_reads_deinit(struct gr_node *node);
 
 // ---- update.c -------------------------------------------------------------------------------

@@ -148,6 +148,7 @@ void gr_hint_loaded(struct gr_node *node, const struct gr_hint *hint)
 {
     gr_horizon_kept(node, oldest_of(hint));
     gr_floors_tray(node, hint);
+    gr_hint_filter_add(node, &hint->key);
 }
 
 // All have gone: none names an actor any more.
@@ -156,6 +157,8 @@ static void note_gone(struct gr_node *node)
     uint64_t count = 0;
     for (uint32_t i = 0; i < node->owed_count; i++)
         count += node->owed[i]->count;
+    if (count == 0 || !GR_RULE(node, HINT_FILTER_EARLY))
+        gr_hint_filter_clear(node);
     if (count > 0)
         return;
     node->horizon.oldest = UINT64_MAX;

@@ -4,10 +4,16 @@
 // them. The fallback node reads one page of the store and merges the hints in it into one state
 // (hint-4). On request it adds the dots of those hints, as a clock (get_combine-1).
 //
-// Owns: node->hint_reads. Limits: calls_max concurrent reads; READ_PAGE hints per key.
+//   hint_read-1  Most keys that are read during an outage have no hint, and a scan of the store costs more than
+//       the rest of such a read. A Bloom filter with one hash function therefore has the key of every stored hint.
+//       It is cleared only when the last hint for any owner is gone. A key outside it needs no scan.
+//
+// Owns: node->hint_reads and node->hint_filter. Limits: calls_max concurrent reads; READ_PAGE hints per key.
+#include <string.h>
+
 #include "core/request/coordinate.h"
 
-enum { READ_PAGE = 1024 };
+enum { READ_PAGE = 1024, FILTER_BYTES = 64 << 10 };
 
 // A read of what is kept of a key for an owner: for a get here, or for a peer's.
 struct hint_read {
@@ -20,6 +26,30 @@ struct hint_read {
     uint64_t peer_call; // and its call
     struct gr_instant since, deadline;
 };
+
+void gr_hint_filter_add(struct gr_node *node, const struct gr_key *key)
+{
+    if (node->hint_filter == NULL) {
+        node->hint_filter = gr_hook_memory(NULL, FILTER_BYTES);
+        memset(node->hint_filter, 0, FILTER_BYTES);
+    }
+    node->hint_filter[key->hash / 8 % FILTER_BYTES] |= (uint8_t)(1U << key->hash % 8);
+}
+
+void gr_hint_filter_clear(struct gr_node *node)
+{
+    gr_hook_memory(node->hint_filter, 0);
+    node->hint_filter = NULL;
+}
+
+// hint_read-1.
+static bool may_have_hints(const struct gr_node *node, const struct gr_key *key)
+{
+    gr_assert(
+        node->hint_filter != NULL || node->hint_bytes == 0 || !GR_RULE(node, HINT_FILTER_EARLY));
+    return node->hint_filter != NULL &&
+           (node->hint_filter[key->hash / 8 % FILTER_BYTES] >> key->hash % 8 & 1);
+}
 
 static bool start_read(
     struct gr_node *node, uint64_t owner, const struct gr_key *key, struct hint_read read)
@@ -39,6 +69,7 @@ static bool start_read(
                            .ticket = ticket,
                            .owner = owner,
                            .key = *key,
+                           .is_empty = !may_have_hints(node, key),
                            .limit = READ_PAGE,
                        });
     return true;
@@ -141,4 +172,5 @@ void gr_hint_reads_deinit(struct gr_node *node)
     }
     gr_assert(node->hint_reads.count == 0);
     gr_map_deinit(&node->hint_reads);
+    gr_hint_filter_clear(node);
 }

@@ -6,7 +6,8 @@
 // thread, so they never delay a read.
 //
 //   storage-1  A read sees every write that was emitted before it, whether the write is in the
-//       store or in a pending batch. A scan starts when all those writes are applied.
+//       store or in a pending batch. A scan starts when all those writes are applied, unless the
+//       node knows that it is empty.
 //   storage-2  After the engine itself reports corruption on a read, this incarnation writes
 //       nothing more.
 //   storage-3  Keys with a lost write are muted: reading them fails with GR_ERR_IO. Scans still
@@ -48,8 +49,8 @@ struct job {
     struct gr_list_node link;
     struct gr_arena arena;
     uint64_t ticket;
-    bool is_scan;
-    bool engine_corrupt; // the engine said so, not the sum of a row
+    bool is_scan, is_empty; // an empty scan is answered on the loop
+    bool engine_corrupt;    // the engine said so, not the sum of a row
     enum gr_err status;
     // A read.
     bool bare;
@@ -391,9 +392,11 @@ void gr_storage_scan(struct gr_storage *storage, const struct gr_effect *effect)
 {
     struct job *job = job_new(storage, effect->ticket);
     job->is_scan = true;
-    storage->needs_apply = true;
+    job->is_empty = effect->is_empty;
+    storage->needs_apply |= !job->is_empty;
     job->page = (struct gr_scan_page){
         .kind = effect->scan,
+        .end = effect->is_empty ? GR_CURSOR_END : 0,
         .partition = effect->partition,
         .cursor = effect->cursor,
         .cursor_end = effect->cursor_end,
@@ -437,7 +440,7 @@ void gr_storage_commit(struct gr_storage *storage)
     struct gr_list later = {0};
     for (struct gr_list_node *link; (link = gr_list_take(&storage->waiting)) != NULL;) {
         struct job *job = GR_CONTAINER(link, struct job, link);
-        if (!job->is_scan) {
+        if (!job->is_scan || job->is_empty) {
             gr_list_append(&storage->ready, link);
             continue;
         }
@@ -547,6 +550,8 @@ static struct job *next_cached(struct gr_storage *storage)
 {
     for (struct gr_list_node *link; (link = gr_list_take(&storage->ready)) != NULL;) {
         struct job *job = GR_CONTAINER(link, struct job, link);
+        if (job->is_empty)
+            return job;
         job->status = read_waiting(storage, job);
         bool needs_rows = job->status == GR_OK && gr_record_is_part(&job->record);
         if (needs_rows || looks_for_remains(job)) {
