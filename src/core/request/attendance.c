@@ -42,10 +42,10 @@ struct gr_attendance gr_put_attendance(struct gr_node *node, uint32_t partition,
     uint8_t owners = owners_up(node, list), up = seats_up(node, partition, list, owners);
     bool enough = up >= gr_put_needed(write, need) && owners >= write->pw;
     if (!need->by_site) // also `local` in a site without replicas (site-2)
-        return (struct gr_attendance){up, enough};
+        return (struct gr_attendance){up, owners, enough};
     uint8_t there = gr_site_up(node, partition, list, need);
     gr_assert(there <= gr_need_total(need));
-    return (struct gr_attendance){there, enough && there == gr_need_total(need)};
+    return (struct gr_attendance){there, owners, enough && there == gr_need_total(need)};
 }
 
 bool gr_put_is_possible(struct gr_node *node, const struct gr_asker *asker,
@@ -61,6 +61,7 @@ bool gr_put_is_possible(struct gr_node *node, const struct gr_asker *asker,
         .err = gr_put_needed(write, &need) > list.n ? gr_node_refuses_quorum(node, GR_ERR_QUORUM)
                                                     : GR_ERR_QUORUM,
         .acks = there.up,
+        .primaries = there.owners,
         .needed = gr_put_needed(write, &need),
         .now = node->wall};
     return false;

@@ -404,8 +404,9 @@ void gr_dump_page_cancel(struct gr_node *node, struct gr_call *call);
 // ---- attendance.c ---------------------------------------------------------------------------
 
 struct gr_attendance {
-    uint8_t up;  // This many nodes could acknowledge. If W is by site, only those sites count.
-    bool enough; // Enough nodes are up for the write to begin.
+    uint8_t up;     // This many nodes could acknowledge. If W is by site, only those sites count.
+    uint8_t owners; // This many owners are up.
+    bool enough;    // Enough nodes are up for the write to begin.
 };
 struct gr_attendance gr_put_attendance(struct gr_node *node, uint32_t partition,
     const struct gr_preference *list, const struct gr_write *write, const struct gr_need *need);

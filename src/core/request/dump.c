@@ -80,6 +80,7 @@ static void answer(struct gr_node *node, struct dump *dump)
     struct gr_result result = {.outcome = has_quorum ? GR_DONE : GR_REJECTED,
         .err = has_quorum ? GR_OK : GR_ERR_READ_QUORUM,
         .acks = gr_need_bits(dump->answered),
+        .primaries = gr_need_bits(dump->answered),
         .needed = gr_need_total(&dump->need),
         .timeout = gr_call_waited(node, &dump->call, dump->call.timeout),
         .now = node->wall,

@@ -615,14 +615,15 @@ static enum gr_err check_limits(
 }
 
 static void reject(struct gr_node *node, const struct gr_asker *asker, enum gr_err err,
-    uint8_t need, uint8_t up, struct gr_span timeout)
+    uint8_t need, struct gr_attendance there, struct gr_span timeout)
 {
     gr_assert(err != GR_OK);
     gr_probe(&node->probes, GR_PROBE_PUT_REJECTED);
     node->stats.rejected++;
     struct gr_result result = {.outcome = GR_REJECTED,
         .err = err,
-        .acks = up,
+        .acks = there.up,
+        .primaries = there.owners,
         .needed = need,
         .timeout = timeout,
         .now = node->wall};
@@ -646,7 +647,7 @@ static struct gr_put *begin(struct gr_node *node, const struct gr_asker *asker,
     if (err == GR_OK && !gr_node_has_room(node, bytes))
         err = GR_ERR_BUSY;
     if (err != GR_OK) {
-        reject(node, asker, err, gr_put_needed(write, &need), there.up, timeout);
+        reject(node, asker, err, gr_put_needed(write, &need), there, timeout);
         return NULL;
     }
     node->stats.puts += !write->is_repeat;

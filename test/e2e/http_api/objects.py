@@ -230,6 +230,13 @@ def missing_owners(cases: Cases) -> None:
         finally:
             for pid in frozen:
                 os.kill(pid, signal.SIGCONT)
+        web = Web(demo.http_port(1))
+        demo.tell("kill", "3")
+        demo.tell("kill", "4")
+        wait_until(lambda: [member["seen"] for member in web.get("/v1/members").json()].count("down") == 2, 30,
+                   "n1 sees that two members are down")
+        expect(cases, web.put(f"/buckets/default/keys/{key}", "v"), 503,
+               "a write that is refused at once counts the reachable owner", "got/wanted: 1/2")
 
 
 PARTS = (round_trip, both_protocols, siblings, conditions, bad_requests, quorums)
