@@ -125,7 +125,8 @@ static bool conclude(struct gr_redis *session, struct gr_redis_command *cmd)
     else if (!change->turns_off && state == GR_PATTERN_OFF)
         gr_redis_fail(cmd,
             "ERR the pattern is off again, and its keys are ordinary: %s did not finish the change "
-            "within %d s, or another command set strict false. See `gramme status`",
+            "within %d s, a partition refuses strict keys, or another command set strict false. "
+            "See `gramme status`",
             member[change->awaited].name, GR_PATTERN_CLOSED_MS_MAX / 1000);
     else if (state != GR_PATTERN_CLOSED && view.is_known)
         gr_redis_run_ok(session, cmd);
