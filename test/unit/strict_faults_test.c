@@ -317,6 +317,24 @@ static void restarts_without_an_error(void)
     trio_everywhere("GET k", "151");
 }
 
+// election-6. A drains between the first and the second lock of a block.
+static void hands_over_during_a_block(void)
+{
+    begin();
+    trio_expect(B, "SET {k}a 1", "OK");
+    trio_expect(B, "MULTI", "OK");
+    trio_expect(B, "INCR k", "QUEUED");
+    trio_expect(B, "INCR {k}a", "QUEUED");
+    int64_t began_ms = trio_ms();
+    trio_delay(B, true);
+    trio_begin(B, "EXEC");
+    trio_pass(1);
+    trio_delay(B, false);
+    trio_event(A, (struct gr_event){.type = GR_EVENT_SERVICE, .service = GR_SERVICE_DRAINING});
+    trio_expect(B, "", "[2 2]");
+    trio_check(trio_ms() - began_ms < 3 * TRIO_DELAY_MS, "the election waits for no timeout");
+}
+
 static bool was_joint;
 
 static bool note_joint(int from, int to, const struct gr_message *message, size_t bytes)
@@ -587,6 +605,8 @@ int main(void)
         {"a returning coordinator confirms first", confirms_after_an_absence, 2,
             {GR_CANARY_STRICT_DOUBT_IGNORED}},
         {"a rolling restart causes no error", restarts_without_an_error, 2, {GR_CANARY_NONE}},
+        {"a block does not wait for its own lock", hands_over_during_a_block, 2,
+            {GR_CANARY_STRICT_LOCKS_AWAITED}},
         {"the voters follow the ring", follows_the_ring, 1,
             {GR_CANARY_STRICT_VOTERS_JUMP, GR_CANARY_STRICT_VOTER_LEAVES}},
         {"a node returns with a new disk", readmits_a_node, 2, {GR_CANARY_STRICT_ID_OUTDATED}},

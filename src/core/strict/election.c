@@ -11,6 +11,8 @@
 //   election-4  A candidate that lacks a settled write serves no command. Pending writes do not count, because
 //       after a crash all survivors can lack them.
 //   election-5  Its scrub and an exchange become urgent once a command has tried all owners.
+//   election-6  A transaction that has other locks restarts instead of waiting for a busy coordinator. That
+//       coordinator may be waiting for those locks.
 //
 // Owns: nothing.
 #include "core/strict/term.h"
@@ -181,6 +183,17 @@ static enum gr_err check_replica(struct gr_node *node, struct gr_term *term, uin
     return term->is_upkeep ? GR_OK : GR_ERR_NOT_COORDINATOR;
 }
 
+// election-6.
+static void restart_transactions(struct gr_node *node, struct gr_term *term)
+{
+    for (uint32_t left = term->entering.count; left > 0 && term->entering.first != NULL; left--) {
+        if (GR_CONTAINER(term->entering.first, struct gr_strict_wait, link)->has_locks)
+            gr_strict_wait_end(node, &term->entering, GR_ERR_RESTART);
+        else
+            gr_list_append(&term->entering, gr_list_take(&term->entering));
+    }
+}
+
 static enum gr_err go_on_polling(struct gr_node *node, struct gr_term *term)
 {
     struct poll poll = sum_up(term);
@@ -189,6 +202,8 @@ static enum gr_err go_on_polling(struct gr_node *node, struct gr_term *term)
     int coordinator = gr_epoch_member(node, poll.promised);
     ask(node, term, coordinator);
     if (poll.has_busy) { // election-2
+        if (GR_RULE(node, STRICT_LOCKS_AWAITED))
+            restart_transactions(node, term);
         term->resend_at.ns = GR_MIN(term->resend_at.ns, node->now.ns + gr_span_ms(BUSY_MS).ns);
         gr_strict_wake_at(node, &term->timer, term->resend_at.ns);
     }

@@ -15,6 +15,7 @@ struct gr_strict_wait {
     struct gr_list_node link;
     struct gr_list *list;
     uint64_t round, last; // It waits for that round, and for the writes up to that number.
+    bool has_locks;       // Its transaction has locked other keys (election-6).
 };
 
 // Does nothing unless it waits.

@@ -251,6 +251,7 @@ static void begin(struct gr_node *node, struct gr_strict_task *strict)
     struct gr_candidacy candidacy = {
         (enum gr_bid)command->bid, command->insists, command->is_urgent};
     strict->wait.done = on_elected;
+    strict->wait.has_locks = command->has_others;
     if (err == GR_OK)
         err = gr_term_enter(node, strict->partition, &candidacy, &strict->wait);
     if (err != GR_OK)
