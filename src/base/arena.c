@@ -36,11 +36,13 @@ void gr_arena_clear(struct gr_arena *arena)
         gr_arena_deinit(arena);
         return;
     }
-    if (arena->block->older != NULL)
-        free_from(arena->block->older);
-    arena->block->older = NULL;
+    struct gr_arena_block *older = arena->block->older;
     arena->used = 0;
     arena->bytes = arena->block->capacity;
+    if (older != NULL) {
+        arena->block->older = NULL;
+        free_from(older);
+    }
 }
 
 static void add_block(struct gr_arena *arena, size_t capacity)

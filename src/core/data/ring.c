@@ -37,7 +37,7 @@ uint16_t gr_key_slot(struct gr_bytes key)
     // Redis Cluster's hash tag: if the key holds a non-empty {tag}, only the tag is hashed.
     struct gr_bytes tag = key;
     size_t open = find_byte(key, 0, '{');
-    size_t close = find_byte(key, open + 1, '}');
+    size_t close = open < key.size ? find_byte(key, open + 1, '}') : key.size;
     if (close < key.size && close > open + 1)
         tag = gr_bytes(key.data + open + 1, close - (open + 1));
     gr_assert(tag.size > 0 || key.size == 0); // or all such keys would share a slot
