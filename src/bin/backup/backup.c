@@ -263,6 +263,7 @@ static int finish(struct backup *backup)
 static int run(struct backup *backup)
 {
     struct gr_walk *walk = &backup->walk;
+    backup->target.quorum = GR_WALK_PREFERS_R;
     gr_progress_begin("backup", 0, 0);
     int code = backup->options->resume ? resume(backup) : begin(backup);
     if (code != GR_EXIT_OK)

@@ -65,6 +65,7 @@ struct gr_target {
     struct gr_pipe lane[GR_TARGET_LANES]; // connections to one node
     struct gr_pipe pages;                 // one more, for the pages of a walk
     gr_cursor requested;                  // the page whose reply is unread, or GR_CURSOR_END
+    enum { GR_WALK_NEEDS_R, GR_WALK_PREFERS_R, GR_WALK_NEEDS_ONE } quorum; // of a page
     struct gr_status_member *member;
     int member_count, next_member;
     char id[33];

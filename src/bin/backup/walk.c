@@ -6,6 +6,9 @@
 //
 // The walk keeps to `background_bandwidth`. The node that it asks has the most traffic: it receives the
 // other replicas' data and sends the result. A node's throttle sees neither that nor the large keys.
+//
+// A page needs R replicas. A backup waits for them during half of its patience, and then accepts one
+// replica for all further pages. Its verdict depends on the absent members and not on R (absent-2).
 #include <poll.h>
 
 #include "bin/backup/transfer.h"
@@ -51,9 +54,27 @@ static void request_page(struct gr_target *target, gr_cursor cursor)
         gr_pipe_disconnect(&target->pages);
     wait_for_bandwidth(target);
     (void)gr_pipe_connect(&target->pages);
-    gr_pipe_add(&target->pages, GR_WORDS(GR_WORD("GR.DUMP"), GR_WORD("PAGE"), text));
+    const struct gr_bytes word[] = {GR_WORD("GR.DUMP"), GR_WORD("PAGE"), text, GR_WORD("1")};
+    gr_pipe_add(&target->pages, word, GR_COUNT(word) - (target->quorum != GR_WALK_NEEDS_ONE));
     (void)gr_pipe_flush(&target->pages);
     target->requested = cursor;
+}
+
+// True: the page that has failed is to be requested with another number of replicas.
+static bool changes_quorum(struct gr_target *target)
+{
+    const char *word = gramme_error_word(target->pages.client);
+    if (target->quorum == GR_WALK_NEEDS_ONE && strcmp(word, "ERR") == 0) {
+        target->quorum = GR_WALK_NEEDS_R; // Release 0.4.0 takes no number of replicas.
+        return true;
+    }
+    if (target->quorum != GR_WALK_PREFERS_R || strcmp(word, "TRYAGAIN") != 0 ||
+        target->failing_since_ms == 0 ||
+        gr_report_now_ms() - target->failing_since_ms < target->patience_ms / 2)
+        return false;
+    gr_report(0, "warning: a partition has fewer than R replicas; trying those that are left");
+    target->quorum = GR_WALK_NEEDS_ONE;
+    return true;
 }
 
 static int receive_page(struct gr_target *target, gr_cursor cursor, const struct gr_reply **ret)
@@ -65,7 +86,7 @@ static int receive_page(struct gr_target *target, gr_cursor cursor, const struct
         *ret = gr_pipe_reply(&target->pages);
         if (*ret != NULL && (*ret)->type != GR_REPLY_ERROR)
             break;
-        int code = gr_target_recover(target, &target->pages);
+        int code = changes_quorum(target) ? GR_EXIT_OK : gr_target_recover(target, &target->pages);
         if (code != GR_EXIT_OK)
             return code;
     }

@@ -91,14 +91,18 @@ static struct gr_backup_entry entry_of(struct gr_arena *arena, const struct gr_k
     return entry;
 }
 
-// GR.DUMP PAGE cursor
+// GR.DUMP PAGE cursor [replicas]
 GR_REDIS_PREPARE(gr_dump_page)
 {
-    (void)session;
-    int64_t cursor;
-    if (!is_allowed(cmd) || !read_number(cmd, 2, GR_CURSOR_END, &cursor))
+    int64_t cursor, replicas = 0;
+    if (cmd->arg_count > 4)
+        gr_redis_fail_arity(cmd);
+    if (cmd->failed || !is_allowed(cmd) || !read_number(cmd, 2, GR_CURSOR_END, &cursor) ||
+        (cmd->arg_count == 4 &&
+            !read_number(cmd, 3, session->host.ring(session->host.host)->n + 1, &replicas)))
         return;
-    cmd->ask = (struct gr_request){.op = GR_OP_DUMP, .cursor = (gr_cursor)cursor};
+    cmd->ask =
+        (struct gr_request){.op = GR_OP_DUMP, .cursor = (gr_cursor)cursor, .r = (uint8_t)replicas};
     cmd->total = 1;
 }
 
