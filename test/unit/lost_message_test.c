@@ -55,8 +55,7 @@ static void repeats_the_read_of_a_coordinator(void)
     trio_expect(A, "", "g");
 }
 
-// route-8. The block has the lock of z when it asks for a second member.
-static void lose_a_read_under_a_lock(bool has_hedges)
+static void add_paged_set(void)
 {
     for (int node = A; node < TRIO; node++) {
         trio_config(node)->page_rows = 4;
@@ -66,11 +65,42 @@ static void lose_a_read_under_a_lock(bool has_hedges)
     trio_mend();
     for (int i = 0; i < FEW_MEMBERS; i++)
         trio_check(trio_ask(A, "ZADD z %d m%d", i, i)[0] == '1', "a member is added");
+}
+
+static void queue_two_reads(int client)
+{
+    trio_expect(client, "MULTI", "OK");
+    trio_expect(client, "ZSCORE z m1", "QUEUED");
+    trio_expect(client, "ZSCORE z m2", "QUEUED");
+}
+
+// get-8. The block has the lock of z when its coordinator reads a second member. A has not earned a hedge.
+static void repeats_the_read_of_a_block(void)
+{
+    add_paged_set();
+    trio_restart(A);
+    trio_mend();
+    trio_cut(C);
+    queue_two_reads(A);
+    trio_watch(lose_answers_under_a_lock);
+    trio_begin(A, "EXEC");
+    trio_pass(ACTIVITY_MS);
+    trio_watch(NULL);
+    trio_check(gr_node_stats(trio_node(A)).locks == 1, "the block waits under its lock");
+    trio_drop(GR_MSG_STATE, false);
+    trio_expect(B, "INCR n", "1");
+    trio_pass(ACTIVITY_MS);
+    trio_check(gr_node_stats(trio_node(A)).locks == 0, "the lock ends after one timeout");
+    trio_expect(A, "", "[1 2]");
+}
+
+// route-8. The block has the lock of z when it asks for a second member.
+static void lose_a_read_under_a_lock(bool has_hedges)
+{
+    add_paged_set();
     if (has_hedges)
         earn_hedges(B);
-    trio_expect(B, "MULTI", "OK");
-    trio_expect(B, "ZSCORE z m1", "QUEUED");
-    trio_expect(B, "ZSCORE z m2", "QUEUED");
+    queue_two_reads(B);
     trio_delay(B, true);
     trio_begin(B, "EXEC");
     for (int ms = 0; ms < 1000 && gr_node_stats(trio_node(A)).locks == 0; ms++)
@@ -130,6 +160,8 @@ int main(void)
     static const struct trio_story stories[] = {
         {"a lost read is repeated", repeats_a_read, 2, {GR_CANARY_READ_ONCE}},
         {"a coordinator repeats its read without a hedge", repeats_the_read_of_a_coordinator, 2,
+            {GR_CANARY_LOCKED_GET_NEEDS_HEDGE}},
+        {"so does the coordinator of a block", repeats_the_read_of_a_block, 2,
             {GR_CANARY_LOCKED_GET_NEEDS_HEDGE}},
         {"a lost read under a lock is repeated", repeats_a_read_under_a_lock, 2,
             {GR_CANARY_LOAD_ONCE}},

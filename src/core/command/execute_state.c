@@ -112,6 +112,7 @@ struct gr_get_options gr_task_read_options(struct gr_node *node, const struct gr
         .compares = gr_task_may_remove(task),
         .needs_digest = command->kind == GR_COMMAND_LOCK && command->has_lock,
         .is_behind = task->is_behind,
+        .is_locked = task->is_behind || command->has_lock || command->local,
         .bare = gr_task_skips_values(task) && !task->needs_values,
         .counted = gr_task_is_counted(task),
         .totals = command->kind == GR_COMMAND_LOCK || gr_decide_needs_total(request),

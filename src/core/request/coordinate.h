@@ -41,6 +41,7 @@ struct gr_get_options {
     bool coordinates; // A command will read this node's replica under the key's latch.
     bool is_large;    // This node's replica of the key is known to be paged.
     bool is_behind;   // This replica is behind, and the command has the key's lock (get_combine-4).
+    bool is_locked;   // The key stays locked until this get ends (get-8).
     bool totals;      // The result depends on the number of elements of a paged key.
     bool bare;        // No replica is asked for values, and the result may lack them.
     bool describes;   // With `bare`, values are still fetched beside increments (get-11).

@@ -25,7 +25,7 @@
 //   get-7  If a former holder refuses because it has handed the partition over, the owner of its position
 //       votes instead. Several positions can be handed over during one get.
 //   get-8  A get that continues after its timeout (call-1) repeats its open questions, because one may
-//       be lost. Each repetition counts as a hedge (peer-3), unless the get keeps its key locked (execute-6).
+//       be lost. Each repetition counts as a hedge (peer-3), unless the get keeps its key locked.
 //   get-9  A hint for a collection or a counter has only a part of the value. Such hints make no quorum
 //       without an owner, while a reachable owner is slow or busy.
 //   get-10  Several replicas can be late at once, and one timer event hedges only one of them. After

@@ -117,7 +117,7 @@ void gr_get_ask_again(struct gr_node *node, const struct gr_get *get)
     for (uint8_t i = 0; i < get->list.n && GR_RULE(node, READ_ONCE); i++) {
         uint16_t member = get->list.voter[i];
         bool is_awaited = get->state[i] == GR_GET_ASKED || (get->fetching >> i & 1);
-        bool is_free = get->options.is_behind && GR_RULE(node, LOCKED_GET_NEEDS_HEDGE);
+        bool is_free = get->options.is_locked && GR_RULE(node, LOCKED_GET_NEEDS_HEDGE);
         if (is_awaited && member != node->config.self && (is_free || gr_hedge_take(node)))
             (void)send_read(node, get, member, get->options.bare && !get->options.describes);
     }

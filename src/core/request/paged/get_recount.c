@@ -211,6 +211,7 @@ static void start_read(struct gr_node *node, struct recount *recount, const stru
         .timeout = asked->timeout,
         .bound = recount->now.stage == TABLES ? asked->bound : NULL,
         .is_behind = asked->is_behind,
+        .is_locked = asked->is_locked,
         .bare = recount->now.stage != LAST,
         .round = GR_GET_RECOUNTS,
         .awaits = recount->now.owners};
