@@ -177,6 +177,7 @@ script_names = [
     'sweep_waits',
     'taken_once',
     'transaction_abandoned',
+    'transaction_abandoned_refused',
     'transaction_late',
     'transaction_partial',
     'transaction_restarts',

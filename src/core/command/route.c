@@ -32,6 +32,8 @@
 //       rival may decline.
 //   route-12  A command on a strict key is never coordinated without a replica. strict_search.c says when the voters
 //       are tried again.
+//   route-13  The lock request of a transaction that has failed gets no further time and no further coordinator. It
+//       would delay other commands, and could cause an election. locks-1 covers a late grant.
 //
 //   choose -> UNSENT -the peer has answered recently (reach-3)-> SENT -result-> answered
 //     ^---------'-unreachable                 refused, or no reply to a read -'
@@ -201,11 +203,19 @@ static void next_strict_target(struct gr_node *node, struct route *route)
         gr_timer_set(&node->timers, &route->call.timer, at);
 }
 
+// route-13.
+static bool is_needed(struct gr_node *node, const struct route *route)
+{
+    return route->command.kind != GR_COMMAND_LOCK || route->command.peeks ||
+           !gr_transaction_has_failed(node, route->command.transaction) ||
+           !GR_RULE(node, FAILED_EXTENDED);
+}
+
 // The target, if there was one, has certainly not executed the command.
 static void next_target(struct gr_node *node, struct route *route)
 {
     set_state(node, route, IDLE);
-    if (route->pinned) {
+    if (route->pinned || (route->tried_count > 0 && !is_needed(node, route))) {
         fail(node, route, GR_REJECTED, GR_ERR_RESTART);
         return;
     }
@@ -474,14 +484,6 @@ void gr_route_on_unreachable(struct gr_node *node, struct gr_call *call, uint16_
         gr_timer_set(&node->timers, &call->timer,
             (struct gr_instant){GR_MIN(route->gives_up_from.ns, call->deadline.ns)});
     }
-}
-
-// A transaction that has failed gains nothing from waiting longer for a lock. locks-1 covers a late grant.
-static bool is_needed(struct gr_node *node, const struct route *route)
-{
-    return route->command.kind != GR_COMMAND_LOCK || route->command.peeks ||
-           !gr_transaction_has_failed(node, route->command.transaction) ||
-           !GR_RULE(node, FAILED_EXTENDED);
 }
 
 void gr_route_timer(struct gr_node *node, struct gr_call *call)
