@@ -504,6 +504,7 @@
     X(STRICT_EXCHANGE_WAITS, "strict-exchange-waits", "unit/strict_faults", "survivors wait for an exchange with a silent node") \
     X(STRICT_RESTART_FORGOTTEN, "strict-restart-forgotten", "unit/strict_faults", "only its first coordinator can finish a restart") \
     X(STRICT_UNANNOUNCED, "strict-unannounced", "unit/strict_faults sim/strict", "a candidate does not wait for the coordinator") \
+    X(STRICT_ANY_DEPOSED, "strict-any-deposed", "unit/strict_faults", "a sender that avoids one voter deposes another") \
     X(STRICT_LOCKS_AWAITED, "strict-locks-awaited", "unit/strict_faults", "a transaction waits for an election that waits for its lock") \
     X(STRICT_DUEL, "strict-duel", "unit/strict_faults", "a candidate deposes a coordinator that another voter reaches") \
     X(STRICT_DOUBT_IGNORED, "strict-doubt-ignored", "unit/strict_faults", "a coordinator proposes after a pause without a confirmation") \

@@ -94,7 +94,8 @@ struct gr_command {
     bool peeks : 1;         // LOCK: it only reads (strict_request-2)
     bool is_put : 1;        // RUN: strict_request-4
     bool is_urgent : 1;     // RUN, LOCK: election-5
-    unsigned bid : 2;       // RUN, LOCK: enum gr_bid
+    bool is_preferred : 1;  // RUN, LOCK: the receiver is the sender's first choice
+    uint8_t avoided;        // RUN, LOCK: the positions of the voters that the sender avoids
     uint32_t parts;         // COMMIT: strict_commit-1
     int64_t time_us;        // COMMIT: the latest value of TIME, or 0 (transaction-10)
     struct gr_record draft; // COMMIT (data/draft.h)

@@ -130,7 +130,8 @@ static inline const struct gr_command *some_command(
     command->insists = some_flag(random);
     command->linearizable = some_flag(random);
     if (command->linearizable) {
-        command->bid = (enum gr_bid)gr_random_below(random, GR_BID_NEEDED + 1);
+        command->is_preferred = some_flag(random);
+        command->avoided = (uint8_t)gr_random_below(random, UINT8_MAX + 1);
         command->is_urgent = some_flag(random);
         command->peeks = command->kind == GR_COMMAND_LOCK && some_flag(random);
         command->is_put = command->kind == GR_COMMAND_RUN && some_flag(random);
@@ -298,8 +299,9 @@ static inline bool same_command(const struct gr_command *a, const struct gr_comm
            a->fails_over == b->fails_over && a->insists == b->insists && a->time_us == b->time_us &&
            a->request.sent == b->request.sent && same_record(&a->draft, &b->draft) &&
            a->local == b->local && a->counts == b->counts && a->refusal == b->refusal &&
-           a->linearizable == b->linearizable && a->bid == b->bid && a->is_urgent == b->is_urgent &&
-           a->peeks == b->peeks && a->parts == b->parts && a->is_put == b->is_put &&
+           a->linearizable == b->linearizable && a->is_preferred == b->is_preferred &&
+           a->avoided == b->avoided && a->is_urgent == b->is_urgent && a->peeks == b->peeks &&
+           a->parts == b->parts && a->is_put == b->is_put &&
            gr_context_equal(&a->request.context, &b->request.context);
 }
 

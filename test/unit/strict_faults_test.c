@@ -276,6 +276,22 @@ static void survives_a_cut_link(void)
     trio_check(epochs(A) + epochs(B) == before, "only the node that reaches both takes over");
 }
 
+// strict_search-3. B coordinates. As a sender it avoids C, and its first choice is A.
+static void keeps_a_usable_coordinator(void)
+{
+    begin();
+    trio_low_space(A, true);
+    trio_expect(B, "GET k", "1");
+    trio_check(epochs(B) > 0, "B coordinates");
+    trio_low_space(A, false);
+    trio_pass(PREFERRED_MS / 3);
+    trio_link(B, C, false);
+    trio_pass(PAUSE_MS);
+    uint64_t before = epochs(A);
+    trio_expect(B, "INCR k", "2");
+    trio_check(epochs(A) == before, "B remains the coordinator");
+}
+
 // election-2. A hears C first, and must still wait for the answer of the coordinator B.
 static void asks_the_coordinator(void)
 {
@@ -600,6 +616,8 @@ int main(void)
         {"a lock ends with its term", ends_a_lock_with_its_term, 2,
             {GR_CANARY_STRICT_LOCK_OUTLIVES}},
         {"one cut link causes no error", survives_a_cut_link, 2, {GR_CANARY_STRICT_DUEL}},
+        {"a sender deposes only a node that it avoids", keeps_a_usable_coordinator, 2,
+            {GR_CANARY_STRICT_ANY_DEPOSED}},
         {"a candidate asks the coordinator", asks_the_coordinator, 2,
             {GR_CANARY_STRICT_UNANNOUNCED}},
         {"a returning coordinator confirms first", confirms_after_an_absence, 2,

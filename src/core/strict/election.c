@@ -31,23 +31,30 @@ bool gr_election_is_fit(const struct gr_node *node, uint32_t partition, uint64_t
                !GR_RULE(node, STRICT_HORIZON_IGNORED));
 }
 
-bool gr_election_avoids_voter(const struct gr_node *node, uint32_t partition)
+uint8_t gr_election_avoided(const struct gr_node *node, uint32_t partition)
 {
     struct gr_preference list = gr_holder_list(node, partition);
+    unsigned avoided = 0;
     for (uint8_t i = 0; i < list.n; i++)
-        if (gr_health_rank(node, list.voter[i]) > 0)
-            return true;
-    return false;
+        avoided |= (unsigned)(gr_health_rank(node, list.voter[i]) > 0) << i;
+    return (uint8_t)avoided;
 }
 
 // election-2. A candidate that avoids another voter does not replace a healthy coordinator.
 static enum gr_bid bid_of(const struct gr_node *node, const struct gr_term *term, uint16_t member)
 {
-    bool is_worse =
-        gr_election_avoids_voter(node, term->partition) &&
-        (gr_health_rank(node, member) == 0 || gr_health_is_demoted(node, node->config.self));
-    return is_worse && !term->is_upkeep && !term->candidacy.insists ? GR_BID_NONE
-                                                                    : term->candidacy.bid;
+    const struct gr_candidacy *candidacy = &term->candidacy;
+    if (term->is_upkeep || candidacy->insists)
+        return GR_BID_NEEDED;
+    if (gr_election_avoided(node, term->partition) != 0 &&
+        (gr_health_rank(node, member) == 0 || gr_health_is_demoted(node, node->config.self)))
+        return GR_BID_NONE;
+    struct gr_preference list = gr_holder_list(node, term->partition);
+    for (uint8_t i = 0; i < list.n; i++) // strict_search-3
+        if ((candidacy->avoided >> i & 1) &&
+            (list.voter[i] == member || !GR_RULE(node, STRICT_ANY_DEPOSED)))
+            return GR_BID_NEEDED;
+    return candidacy->is_preferred ? GR_BID_PREFERRED : GR_BID_NONE;
 }
 
 // ---- asking ------------------------------------------------------------------------------------

@@ -27,9 +27,10 @@ static inline void gr_strict_wait_cancel(struct gr_strict_wait *wait)
 
 // What a command asks of an election.
 struct gr_candidacy {
-    enum gr_bid bid;
-    bool insists;   // election-3
-    bool is_urgent; // election-5
+    uint8_t avoided;   // strict_search-3: a bit for each position of the preference list
+    bool is_preferred; // strict_search-3
+    bool insists;      // election-3
+    bool is_urgent;    // election-5
 };
 
 struct gr_term;
@@ -66,8 +67,8 @@ void gr_term_on_ballot(struct gr_node *node, uint16_t peer, const struct gr_mess
 
 // ---- election.c, electors.c, delivery.c, voter.c -----------------------------------------------
 
-// This node cannot reach a voter of the partition, or has demoted one.
-bool gr_election_avoids_voter(const struct gr_node *node, uint32_t partition);
+// A bit for each position whose voter this node cannot reach, or has demoted.
+uint8_t gr_election_avoided(const struct gr_node *node, uint32_t partition);
 void gr_electors_on_vote(struct gr_node *node, uint16_t peer, const struct gr_message *message);
 // What a write counts for in the limits of ballot.h.
 size_t gr_strict_weight(const struct gr_key *key, const struct gr_record *write);

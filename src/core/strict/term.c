@@ -461,6 +461,7 @@ enum gr_err gr_term_enter(struct gr_node *node, uint32_t partition,
         return GR_ERR_NOT_COORDINATOR;
     if (term == NULL)
         term = gr_term_begin(node, partition, candidacy, false);
+    term->candidacy.avoided |= candidacy->avoided;
     term->candidacy.insists |= candidacy->insists;
     term->candidacy.is_urgent |= candidacy->is_urgent;
     start_wait(&term->entering, wait);

@@ -88,7 +88,7 @@ static bool look_at(struct gr_node *node, uint32_t partition)
     }
     at->due = gr_instant_after(
         node->now, gr_span_ms(RETRY_MS + (int64_t)gr_random_below(&node->random, RETRY_MS)));
-    (void)gr_term_begin(node, partition, &(struct gr_candidacy){.bid = GR_BID_NEEDED}, true);
+    (void)gr_term_begin(node, partition, &(struct gr_candidacy){0}, true);
     return true;
 }
 

@@ -46,10 +46,10 @@ enum {
     KIND_HAS_TIME = 1 << 5, // since peer protocol 8
     KIND_INSISTS = 1 << 6,  // likewise
     KIND_STRICT = 1 << 7,   // likewise; a byte follows: enum gr_bid, and
-    STRICT_BID_MASK = 3,
-    STRICT_URGENT = 1 << 2,
-    STRICT_PEEKS = 1 << 3,
-    STRICT_PUT = 1 << 4,
+    STRICT_PREFERRED = 1,
+    STRICT_URGENT = 1 << 1,
+    STRICT_PEEKS = 1 << 2,
+    STRICT_PUT = 1 << 3,
     TIMEOUT_MS_MAX = 3600 * 1000,
 };
 
@@ -272,8 +272,10 @@ GR_FRAME_WRITE(command)
     gr_write_bytes(w, gr_bytes(head, sizeof head));
     if (command->linearizable) {
         gr_write_u8(
-            w, (uint8_t)(command->bid | bit(command->is_urgent, STRICT_URGENT) |
+            w, (uint8_t)(bit(command->is_preferred, STRICT_PREFERRED) |
+                         bit(command->is_urgent, STRICT_URGENT) |
                          bit(command->peeks, STRICT_PEEKS) | bit(command->is_put, STRICT_PUT)));
+        gr_write_u8(w, command->avoided);
         gr_write_varint(w, command->parts);
         if (command->is_put)
             gr_field_write_context(out, &request->context);
@@ -325,15 +327,15 @@ static void read_strict(struct gr_field_in *in, struct gr_command *command)
 {
     uint8_t flags = gr_field_read_u8(in, 2 * STRICT_PUT - 1);
     command->linearizable = true;
-    command->bid = flags & STRICT_BID_MASK;
+    command->is_preferred = flags & STRICT_PREFERRED;
     command->is_urgent = flags & STRICT_URGENT;
     command->peeks = flags & STRICT_PEEKS;
     command->is_put = flags & STRICT_PUT;
+    command->avoided = gr_field_read_u8(in, UINT8_MAX);
     command->parts = (uint32_t)gr_field_read_varint(in, UINT32_MAX);
     if (command->is_put)
         command->request.context = gr_field_read_context(in);
-    require(
-        in, command->bid <= GR_BID_NEEDED && (!command->peeks || command->kind == GR_COMMAND_LOCK));
+    require(in, !command->peeks || command->kind == GR_COMMAND_LOCK);
 }
 
 GR_FRAME_READ(command)

@@ -4,7 +4,7 @@
 //       has refused it comes first for HINT_MS.
 //   strict_search-2  If all refuse, they are tried again after a pause. The search ends after write_timeout. It ends
 //       after failover_timeout if none was in an election, starting or stopping.
-//   strict_search-3  A sender that avoids a voter needs a coordinator that reaches all of them. Otherwise it only
+//   strict_search-3  A sender needs to replace a coordinator that it avoids. It can use any other, and only
 //       prefers its first choice. It insists after two times failover_timeout (election-3).
 //   strict_search-4  These times begin again when a coordinator has queued the command, and its term has ended. The
 //       commands of a busy key would otherwise depose each new coordinator.
@@ -35,9 +35,8 @@ void gr_strict_search_aim(
     const struct gr_node *node, const struct gr_strict_search *search, struct gr_command *command)
 {
     uint32_t partition = gr_ring_partition(node->ring, command->request.key.slot);
-    command->bid = command->insists || gr_election_avoids_voter(node, partition) ? GR_BID_NEEDED
-                   : search->refusals == 0                                       ? GR_BID_PREFERRED
-                                                                                 : GR_BID_NONE;
+    command->avoided = gr_election_avoided(node, partition);
+    command->is_preferred = search->refusals == 0;
 }
 
 bool gr_strict_search_goes_on(struct gr_node *node, struct gr_strict_search *search,

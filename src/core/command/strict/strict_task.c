@@ -249,7 +249,7 @@ static void begin(struct gr_node *node, struct gr_strict_task *strict)
         return;
     }
     struct gr_candidacy candidacy = {
-        (enum gr_bid)command->bid, command->insists, command->is_urgent};
+        command->avoided, command->is_preferred, command->insists, command->is_urgent};
     strict->wait.done = on_elected;
     strict->wait.has_locks = command->has_others;
     if (err == GR_OK)
