@@ -215,7 +215,7 @@ static bool is_needed(struct gr_node *node, const struct route *route)
 static void next_target(struct gr_node *node, struct route *route)
 {
     set_state(node, route, IDLE);
-    if (route->pinned || (route->tried_count > 0 && !is_needed(node, route))) {
+    if (route->pinned || !is_needed(node, route)) {
         fail(node, route, GR_REJECTED, GR_ERR_RESTART);
         return;
     }

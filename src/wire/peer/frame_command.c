@@ -45,7 +45,7 @@ enum {
     KIND_FAILS_OVER = 1 << 4,
     KIND_HAS_TIME = 1 << 5, // since peer protocol 8
     KIND_INSISTS = 1 << 6,  // likewise
-    KIND_STRICT = 1 << 7,   // likewise; a byte follows: enum gr_bid, and
+    KIND_STRICT = 1 << 7,   // likewise; a byte follows, with these flags:
     STRICT_PREFERRED = 1,
     STRICT_URGENT = 1 << 1,
     STRICT_PEEKS = 1 << 2,
