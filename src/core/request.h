@@ -172,6 +172,7 @@ struct gr_request {
     bool essential;     // UPDATE: it continues a command, so its refusal fails the transaction
     bool is_rewritten;  // DELETE: a later command of its block writes the key again (degraded-7)
     bool lists_expired; // SCAN, inside the core only (strict_flush-1)
+    bool is_dumped;     // GET: it is for a backup (strict_request-5)
     uint8_t freshness;  // GET outside a transaction: enum gr_freshness
 
     struct gr_scope scope; // GET, UPDATE: which elements; SCAN: only keys of its type

@@ -1,6 +1,7 @@
 // gramme backup: writes all keys of a running cluster to a file.
 //
-//   backup-1  The backup is incomplete if a flush of its keys ran, or by absent-2.
+//   backup-1  The backup is incomplete if a flush of its keys ran, if it has accepted fewer than R replicas,
+//       or by absent-2.
 //   backup-2  Everything that this verdict needs is in the notes of the file, so a resumed backup has it.
 //   backup-3  An incomplete backup does not get the requested name, and so replaces no complete one.
 #include "api/text.h"
@@ -22,6 +23,7 @@ struct backup {
     struct gr_arena arena;
     struct gr_absent absent;
     uint32_t absent_noted;
+    bool is_quorum_noted;
 };
 
 // ---- notes -----------------------------------------------------------------------------------
@@ -42,6 +44,9 @@ static void note_absent(struct backup *backup)
 {
     while (backup->absent_noted < backup->absent.count)
         note_text(backup, "absent", backup->absent.name[backup->absent_noted++]);
+    if (backup->target.has_lowered_quorum && !backup->is_quorum_noted)
+        note_text(backup, "incomplete", GR_WORD("a partition had fewer than R replicas"));
+    backup->is_quorum_noted = backup->target.has_lowered_quorum;
 }
 
 static int note_cluster(struct backup *backup)

@@ -78,6 +78,7 @@ struct gr_target {
     int64_t patience_ms;         // for which a failing command is repeated
     int64_t failing_since_ms;    // 0: the latest command has succeeded
     int64_t next_read_us;        // when background_bandwidth allows the next read of a walk
+    bool has_lowered_quorum;     // a page was read while one replica was enough
     bool has_lost_replies;       // so a command may still be executed later
     void (*on_wait)(void *host); // may be NULL
     void *host;

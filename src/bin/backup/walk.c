@@ -8,7 +8,7 @@
 // other replicas' data and sends the result. A node's throttle sees neither that nor the large keys.
 //
 // A page needs R replicas. A backup waits for them during half of its patience, and then accepts one
-// replica for all further pages. Its verdict depends on the absent members and not on R (absent-2).
+// replica for all further pages. It is then incomplete (backup-1).
 #include <poll.h>
 
 #include "bin/backup/transfer.h"
@@ -91,6 +91,7 @@ static int receive_page(struct gr_target *target, gr_cursor cursor, const struct
             return code;
     }
     target->failing_since_ms = 0;
+    target->has_lowered_quorum |= target->quorum == GR_WALK_NEEDS_ONE;
     return GR_EXIT_OK;
 }
 

@@ -170,6 +170,7 @@ GR_REDIS_PREPARE(gr_dump_key)
         .r = (uint8_t)replicas,
         .pr = (uint8_t)replicas,
         .for_context = true,
+        .is_dumped = true,
         .scope = page < 0 ? GR_SCOPE_ALL : gr_page_scope(&cmd->arena, (uint32_t)page)};
 }
 
@@ -245,12 +246,13 @@ static void reply_patterns(const struct gr_resp *resp, const struct gr_patterns 
     }
 }
 
-// The smallest number of nodes that acknowledge a write at the cluster's W.
-static int64_t least_w(const struct gr_redis *session)
+// The smallest number of nodes that acknowledge a write at the cluster's W. A strict write needs only a majority.
+static int64_t least_w(const struct gr_redis *session, bool has_patterns)
 {
     const struct gr_redis_host *host = &session->host;
     uint32_t w = host->agreed(host->host, GR_AGREED_W);
-    return gr_quorum_by_site((uint8_t)w) ? gr_node_least_w(host->node(host->host)) : w;
+    int64_t least = gr_quorum_by_site((uint8_t)w) ? gr_node_least_w(host->node(host->host)) : w;
+    return has_patterns ? GR_MIN(least, host->ring(host->host)->n / 2 + 1) : least;
 }
 
 GR_REDIS_RUN(gr_dump_info)
@@ -277,7 +279,7 @@ GR_REDIS_RUN(gr_dump_info)
     gr_resp_text(&resp, "cluster");
     gr_resp_bulk(&resp, gr_writer_bytes(&id));
     gr_resp_entry_integer(&resp, "time", host->wall(host->host).ms);
-    gr_resp_entry_integer(&resp, "w", least_w(session));
+    gr_resp_entry_integer(&resp, "w", least_w(session, has_patterns));
     gr_resp_entry_integer(&resp, "databases", host->agreed(host->host, GR_AGREED_DATABASES));
     gr_resp_entry_integer(&resp, "value_max", host->agreed(host->host, GR_AGREED_VALUE_MAX));
     gr_resp_entry_integer(&resp, "flushes", (int64_t)(gr_node_flush_digest(node, bucket) >> 1));

@@ -7,6 +7,7 @@
 //   strict_request-3  Writes of closed keys are refused.
 //   strict_request-4  A put keeps its context (strict_decide-3). The integer of its result is the number of its write,
 //       which makes the next context.
+//   strict_request-5  A backup that asks for fewer replicas than a majority gets an ordinary read, like its pages.
 //
 // Owns: the request of a read, in the call's arena.
 #include "core/command/command.h"
@@ -97,6 +98,7 @@ bool gr_strict_request_start(struct gr_node *node, const struct gr_asker *asker,
     enum gr_pattern_state state =
         names_key(asked) ? gr_patterns_state(&node->patterns, &asked->key) : GR_PATTERN_OFF;
     if (state == GR_PATTERN_OFF || (state == GR_PATTERN_CLOSED && asked->op == GR_OP_GET) ||
+        (asked->is_dumped && 2 * asked->r <= node->ring->n) || // strict_request-5
         (asked->op == GR_OP_GET && !GR_RULE(node, STRICT_READS_ORDINARY)))
         return false;
     struct gr_command command = {
