@@ -393,6 +393,7 @@
     X(FAILED_EXTENDED, "failed-extended", "script/transaction_abandoned", "the lock request of a failed transaction outlasts its timeout") \
     X(STRICT_LEAVES, "strict-leaves", "unit/bounded", "a strict read leaves out a replica whose value is late") \
     X(SOURCE_TIMER, "source-timer", "unit/bounded", "an answered bounded read never times out") \
+    X(FIRST_ACTOR_AWAITED, "first-actor-awaited", "script/sweep_each_actor", "a leftover context waits only for its first actor") \
     X(CONTEXT_REPEATED, "context-repeated", "unit/large_faults", "the elements of a paged key keep dots that its context has") \
     X(LOCKED_GET_NEEDS_HEDGE, "locked-get-needs-hedge", "unit/lost_message", "a get under a lock is repeated only with a hedge") \
     X(LOAD_NEEDS_HEDGE, "load-needs-hedge", "unit/lost_message", "every repetition of a read under a lock needs a hedge") \

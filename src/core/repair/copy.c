@@ -143,7 +143,7 @@ static void bring(struct gr_node *node, const struct gr_exchange *x, struct gr_e
             gr_tally_hash(node, &copy->key, &copy->record), &counted);
         gr_tally_mix(node, &copy->key, &copy->record);
         gr_cache_forget(node, &copy->key); // the entry may say that the key is absent
-        gr_leftover_await(p, &copy->record);
+        gr_leftover_await(node, p, &copy->record);
     }
     write->may_split = node->config.spoken >= GR_SPOKEN_SPLIT;
     write->copy = copies;

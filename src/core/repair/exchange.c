@@ -29,8 +29,7 @@
 //   exchange-9  A run whose differing keys take too much memory begins again with fewer leaves. An
 //       exchange thus completes however many keys differ. The copies that it has are kept.
 //   exchange-10  Records that differ only in contexts that the joined clocks imply are equal. A replica
-//       with a gap in its clock stores such a context with every new write. One that the own clock implies
-//       already is swept, because the trees would otherwise stay unequal.
+//       with a gap in its clock stores such a context with every new write.
 //   exchange-11  An exchange that has copies joins the peer's clock before it sends JOIN. During that
 //       round trip a write could overtake a copy, and the peer takes no more offers afterward.
 //   exchange-12  An exchange that strict keys wait for replaces one whose peer is unreachable, or has owed an answer

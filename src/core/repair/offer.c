@@ -58,12 +58,7 @@ bool gr_offer_is_needless(struct gr_node *node, const struct gr_exchange *x,
         return true;
     struct gr_record own = gr_record_strip(&node->scratch, here, &x->both);
     struct gr_record other = gr_record_strip(&node->scratch, there, &x->both);
-    if (!gr_record_equal(&own, &other) || !GR_RULE(node, CONTEXTS_OFFERED))
-        return false;
-    struct gr_partition *p = &node->partition[x->partition];
-    own = gr_record_strip(&node->scratch, here, &p->clock);
-    p->strippable |= !gr_record_equal(&own, here);
-    return true;
+    return gr_record_equal(&own, &other) && GR_RULE(node, CONTEXTS_OFFERED);
 }
 
 void gr_offer_add(

@@ -8,16 +8,14 @@
 //
 //   leftover-1  If a write extends a key's context without reading all elements, a sweep follows. It removes
 //       the dots that those elements repeat (folder-2). Equal replicas would otherwise have unequal hashes.
+//   leftover-2  A context waits for each of its actors, because the gap of one can be permanent. A replica that
+//       got the write later has not stored the entries of the others, and would have another hash.
 //
 // Owns: p->awaited. Limits: one entry per actor.
 #include "core/replica/replica.h"
 
-static void await(struct gr_partition *p, const struct gr_context *left)
+static void await_dot(struct gr_partition *p, const struct gr_dot *wait)
 {
-    if (gr_context_empty(left))
-        return;
-    // All of it must go before the record is rid of it: one entry is as good as another.
-    const struct gr_dot *wait = left->vv_count > 0 ? &left->vv[0] : &left->cloud[0];
     for (uint32_t i = 0; i < p->awaited_count; i++) {
         if (gr_actor_compare(p->awaited[i].actor, wait->actor) != 0)
             continue;
@@ -32,11 +30,27 @@ static void await(struct gr_partition *p, const struct gr_context *left)
     p->awaited[p->awaited_count++] = *wait;
 }
 
-void gr_leftover_await(struct gr_partition *p, const struct gr_record *stored)
+// leftover-2. The dots of the cloud are sorted.
+static void await(const struct gr_node *node, struct gr_partition *p, const struct gr_context *left)
 {
-    await(p, &stored->context);
+    for (uint32_t i = 0; i < left->vv_count + left->cloud_count; i++) {
+        const struct gr_dot *dot =
+            i < left->vv_count ? &left->vv[i] : &left->cloud[i - left->vv_count];
+        if (i <= left->vv_count || gr_actor_compare(dot[-1].actor, dot->actor) != 0)
+            await_dot(p, dot);
+        if (!GR_RULE(node, FIRST_ACTOR_AWAITED))
+            return;
+    }
+}
+
+void gr_leftover_await(
+    const struct gr_node *node, struct gr_partition *p, const struct gr_record *stored)
+{
+    if (!gr_context_empty(&stored->context))
+        await(node, p, &stored->context);
     for (uint32_t i = 0; i < gr_record_elements(stored); i++)
-        await(p, &stored->folder->element[i].record.context);
+        if (!gr_context_empty(&stored->folder->element[i].record.context))
+            await(node, p, &stored->folder->element[i].record.context);
 }
 
 void gr_leftover_soon(struct gr_node *node, struct gr_partition *p)

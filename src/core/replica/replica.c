@@ -244,7 +244,7 @@ static enum applied merge_in(struct gr_node *node, struct gr_keyop *op,
     struct gr_record after = op->hides ? gr_pending_write_strip(node, op, stored, &merged)
                                        : gr_record_strip(&node->scratch, &merged, &p->clock);
     bool changed = !gr_record_equal(&after, stored);
-    gr_leftover_await(p, &after);
+    gr_leftover_await(node, p, &after);
     if (after.folder != NULL)
         gr_floors_note_unlearned(p, &after);
     if (learned || changed || op->unreadable || rewrites(node, op, stored))

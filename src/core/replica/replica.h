@@ -638,7 +638,8 @@ void gr_horizon_init(struct gr_node *node);
 
 // Notes the dots that the partition clock needs before the record's leftover contexts can be
 // removed.
-void gr_leftover_await(struct gr_partition *partition, const struct gr_record *stored);
+void gr_leftover_await(
+    const struct gr_node *node, struct gr_partition *partition, const struct gr_record *stored);
 // Schedules an immediate removal of the partition's leftover contexts.
 void gr_leftover_soon(struct gr_node *node, struct gr_partition *partition);
 void gr_leftover_note_context(struct gr_node *node, struct gr_partition *partition,
