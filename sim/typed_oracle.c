@@ -11,7 +11,7 @@
 //       This is also checked on the disks just before anything that removes writes without reading them:
 //       a flush, a plain SET, the removal of an expired key, or an increment with a token.
 //   typed_oracle-4  A write that an acknowledged command read and replaced is absent. An attempt that
-//       has lost its lock replaces nothing (solo-2).
+//       has lost its lock replaces nothing (solo-2). Nor does one that its coordinator has refused (route-2).
 //   typed_oracle-5  No spent share (one that a reset has fully observed) remains for an incarnation that
 //       is still running. A share that it opened without an owner waits for the horizon (ownerless-2).
 //   typed_oracle-6  A flush that all members answered removes everything that was acknowledged before it
@@ -169,7 +169,7 @@ void sim_typed_saw(struct sim *sim, const struct gr_request *request, const stru
     struct sim_typed_set saw = sim_typed_decode(typed, op->key, &state);
     if (saw.unsound)
         sim_oracle_fail(&sim->oracle, "typed %d reads a sum that no increments make", number);
-    if (op->attempt != request->transaction.number)
+    if (op->attempt != request->transaction.number || op->attempt == 0) // typed_oracle-4
         op->attempt_saw = (struct sim_typed_set){0};
     op->attempt = request->transaction.number;
     for (int i = 0; i < typed->count; i++) {
