@@ -349,6 +349,32 @@ static void limits_a_block(void)
     trio_expect(A, "EXISTS ordinary s{a}1 s{a}2", "0");
 }
 
+static void set_service(enum gr_service service)
+{
+    for (int node = A; node < TRIO; node++)
+        trio_event(node, (struct gr_event){.type = GR_EVENT_SERVICE, .service = service});
+    trio_pass(1);
+}
+
+// route-13. While all voters are starting, a lock request pauses between its rounds.
+static void drops_a_paused_lock_request(void)
+{
+    trio_strict("*");
+    trio_expect(A, "SET k 1", "OK");
+    for (int is_needed = 0; is_needed <= 1; is_needed++) {
+        set_service(GR_SERVICE_STARTING);
+        trio_hold_lock("k", true);
+        uint64_t sent = trio_sent(GR_MSG_COMMAND);
+        if (!is_needed)
+            trio_hold_lock("k", false);
+        set_service(GR_SERVICE_READY);
+        trio_pass(TRIO_DELAY_MS);
+        trio_check((trio_sent(GR_MSG_COMMAND) > sent) == is_needed,
+            "only a running transaction asks again");
+    }
+    trio_hold_lock("k", false);
+}
+
 static void flushes_in_a_block(void)
 {
     trio_strict("s*");
@@ -405,6 +431,8 @@ int main(void)
         {"a write is limited to 2 MiB", limits_a_write, 2, {GR_CANARY_NONE}},
         {"a block over that limit writes nothing", limits_a_block, 2,
             {GR_CANARY_STRICT_LIMIT_LATE}},
+        {"a failed transaction asks no further voter", drops_a_paused_lock_request, 2,
+            {GR_CANARY_NONE}},
         {"a block can flush its own keys", flushes_in_a_block, 2, {GR_CANARY_NONE}},
         {"below N = 3 every owner is needed", serves_with_fewer_owners, 1, {GR_CANARY_NONE}},
     };
