@@ -379,8 +379,9 @@ const struct gr_verb gr_verbs[] = {
         "was acknowledged before it began, or the write that replaced it. It is not a\n"
         "snapshot of one moment.\n"
         "\n"
-        "If a flush ran meanwhile, or W members were down or damaged, the file is named\n"
-        "FILE.incomplete and the exit status is 1.\n"
+        "The file is named FILE.incomplete and the exit status is 1 if a flush ran\n"
+        "meanwhile, W members were down or damaged, or a partition had fewer than R\n"
+        "reachable owners.\n"
         "\n"
         "A reply may take 30s by default. A failing command is retried for twice the\n"
         "`--timeout`, on other members too.",
