@@ -87,7 +87,7 @@ static void emit(void *host, const struct gr_effect *effect)
         gr_assert(!self->link[effect->peer].bad);
         break;
     case GR_EFFECT_WRITE: {
-        struct gr_disk_sink sink = {put_row, remove_row, self, &self->scratch, NULL, NULL};
+        struct gr_disk_sink sink = {put_row, remove_row, self, &self->scratch, NULL, NULL, NULL};
         gr_disk_write(effect->write, self->actor, &sink);
         self->written = effect->write->number;
         break;

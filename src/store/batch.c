@@ -1,7 +1,8 @@
 // A list of changes, kept as one run of bytes that no engine owns.
 //
 // Each change is a kind (1 byte), two blocks (a length, then that many bytes): key and value, or
-// `from` and `to`, or key and nothing. With HAS_BODY in its kind, a struct gr_store_body follows.
+// `from` and `to`, or key and nothing. With HAS_BODY in its kind, the length of the value has 32
+// bits, and a struct gr_store_body follows.
 // An engine walks the run in order and does what it reads.
 // Whoever builds batches in a loop keeps one and clears it; clearing gives memory back only when
 // one rare big batch has left more of it than the next is likely to need.
@@ -10,6 +11,8 @@
 //   batch-2  No range in the run is empty (from < to), so that engines need not look.
 //
 // Bounds: 1 GiB a batch; 1 MiB is kept over a clear.
+#include <string.h>
+
 #include "base/bytes.h"
 #include "store/store.h"
 
@@ -18,6 +21,7 @@ enum { BATCH_BYTES_MAX = 1 << 30, KEPT_BYTES_MAX = 1 << 20, HAS_BODY = 0x80 };
 struct gr_store_batch {
     struct gr_writer run;
     size_t count;
+    size_t value_at; // in `run`, of the value that is being appended
 };
 
 struct gr_store_batch *gr_store_batch_new(void)
@@ -59,11 +63,22 @@ void gr_store_batch_put(struct gr_store_batch *batch, struct gr_bytes key, struc
     add(batch, GR_STORE_PUT, key, value);
 }
 
-void gr_store_batch_put_parts(struct gr_store_batch *batch, struct gr_bytes key,
-    struct gr_bytes value, struct gr_store_body body)
+struct gr_writer *gr_store_batch_begin_parts(struct gr_store_batch *batch, struct gr_bytes key)
 {
-    gr_assert(body.size > 0 && (size_t)body.at + body.size <= value.size);
-    add(batch, GR_STORE_PUT | HAS_BODY, key, value);
+    gr_write_u8(&batch->run, GR_STORE_PUT | HAS_BODY);
+    gr_write_block(&batch->run, key);
+    gr_write_u32(&batch->run, 0);
+    batch->value_at = batch->run.size;
+    return &batch->run;
+}
+
+void gr_store_batch_end_parts(struct gr_store_batch *batch, struct gr_store_body body)
+{
+    size_t size = batch->run.size - batch->value_at;
+    gr_assert(!batch->run.bad && body.size > 0 && (size_t)body.at + body.size <= size);
+    uint32_t length = htole32((uint32_t)size);
+    memcpy(batch->run.data + batch->value_at - sizeof length, &length, sizeof length);
+    batch->count++;
     gr_write_u32(&batch->run, body.at);
     gr_write_u32(&batch->run, body.size);
     gr_write_u8(&batch->run, body.is_unchanged);
@@ -108,7 +123,8 @@ bool gr_store_batch_next(
     uint8_t kind = gr_read_u8(&reader);
     ret_change->kind = (enum gr_store_change_kind)(kind & ~HAS_BODY);
     ret_change->key = gr_read_block(&reader, left);
-    ret_change->value = gr_read_block(&reader, left);
+    ret_change->value = kind & HAS_BODY ? gr_read_bytes(&reader, gr_read_u32(&reader))
+                                        : gr_read_block(&reader, left);
     ret_change->body = (struct gr_store_body){0};
     if (kind & HAS_BODY) {
         ret_change->body.at = gr_read_u32(&reader);

@@ -149,9 +149,11 @@ struct gr_store_body {
     uint32_t at, size;
     bool is_unchanged; // the key's present value has the same body, and as many bytes after it
 };
-// Works like gr_store_batch_put. Release 0.4.0 cannot read a store that has such a value.
-void gr_store_batch_put_parts(struct gr_store_batch *batch, struct gr_bytes key,
-    struct gr_bytes value, struct gr_store_body body);
+// These two work like gr_store_batch_put. Between them, the caller appends the value to the writer, which saves a
+// copy of it. Release 0.4.0 cannot read a store that has such a value.
+struct gr_writer;
+struct gr_writer *gr_store_batch_begin_parts(struct gr_store_batch *batch, struct gr_bytes key);
+void gr_store_batch_end_parts(struct gr_store_batch *batch, struct gr_store_body body);
 void gr_store_batch_delete(struct gr_store_batch *batch, struct gr_bytes key);
 // All keys k with from <= k < to; none when from >= to. Costs what it removes: apply reads the keys
 // of the range, and refuses a range of more keys than one batch may hold (GR_ERR_INVALID, nothing

@@ -19,6 +19,13 @@ static struct gr_bytes value_of(uint8_t key)
     return gr_bytes(model[key].value, model[key].body.at + model[key].body.size + TAIL_BYTES);
 }
 
+static void put_parts(struct gr_store_batch *batch, struct gr_bytes key, struct gr_bytes value,
+    struct gr_store_body body)
+{
+    gr_write_bytes(gr_store_batch_begin_parts(batch, key), value);
+    gr_store_batch_end_parts(batch, body);
+}
+
 // A tenth of the values begin with the mark, and half of the bodies compress.
 static void change(struct gr_store_batch *batch, uint8_t key, uint64_t *random)
 {
@@ -45,7 +52,7 @@ static void change(struct gr_store_batch *batch, uint8_t key, uint64_t *random)
     if (choice <= 2 && model[key].value[0] != GR_SPLIT_MARK) // as before the switchover
         gr_store_batch_put(batch, gr_bytes(&key, 1), value_of(key));
     else
-        gr_store_batch_put_parts(batch, gr_bytes(&key, 1), value_of(key), *body);
+        put_parts(batch, gr_bytes(&key, 1), value_of(key), *body);
 }
 
 static void expect_scan(struct gr_store *store)
@@ -118,7 +125,7 @@ static void test_a_missing_body(void **state)
     (void)state;
     struct gr_store *store = test_open(&gr_store_rocksdb, test_dir("missing"), 0);
     struct gr_store_batch *batch = gr_store_batch_new();
-    gr_store_batch_put_parts(batch, gr_bytes_text("a"), gr_bytes_text("head-body-tail"),
+    put_parts(batch, gr_bytes_text("a"), gr_bytes_text("head-body-tail"),
         (struct gr_store_body){5, 4, true});
     gr_store_batch_put(batch, gr_bytes_text("b"), gr_bytes_text("\xfe plain"));
     test_apply(store, batch);

@@ -154,10 +154,14 @@ static void batch_put(void *host, struct gr_bytes key, struct gr_bytes value)
     gr_store_batch_put(host, key, value);
 }
 
-static void batch_put_string(void *batch, struct gr_bytes key, struct gr_bytes value, uint32_t at,
-    uint32_t size, bool is_unchanged)
+static struct gr_writer *batch_begin_string(void *batch, struct gr_bytes key)
 {
-    gr_store_batch_put_parts(batch, key, value, (struct gr_store_body){at, size, is_unchanged});
+    return gr_store_batch_begin_parts(batch, key);
+}
+
+static void batch_end_string(void *batch, uint32_t at, uint32_t size, bool is_unchanged)
+{
+    gr_store_batch_end_parts(batch, (struct gr_store_body){at, size, is_unchanged});
 }
 
 static void batch_clear(void *batch, struct gr_bytes from, struct gr_bytes to)
@@ -190,8 +194,8 @@ void gr_writes_add(struct gr_writes *writes, const struct gr_store_write *write)
     gr_assert(write->number == writes->last + 1);
     withdraw(writes);
     struct load *load = writes->open;
-    struct gr_disk_sink sink = {
-        batch_put, batch_remove, load->batch, &writes->scratch, batch_clear, batch_put_string};
+    struct gr_disk_sink sink = {batch_put, batch_remove, load->batch, &writes->scratch, batch_clear,
+        batch_begin_string, batch_end_string};
     gr_disk_write(write, writes->self, &sink);
     writes->last = load->last = write->number;
     load->urgent |= write->sync;

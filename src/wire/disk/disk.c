@@ -278,27 +278,34 @@ struct gr_disk_range gr_disk_range_due(
 
 // ---- writing ---------------------------------------------------------------------------------
 
-static void value_begin(struct gr_writer *value)
+static void write_head(struct gr_writer *value)
 {
-    gr_writer_clear(value);
     gr_write_u8(value, GR_DISK_FORMAT);
     gr_write_u32(value, 0);
 }
 
-static void value_seal(struct gr_writer *value, struct gr_bytes row_key)
+static void value_begin(struct gr_writer *value)
 {
-    gr_assert(!value->bad);
-    uint32_t sum = gr_disk_sum(row_key, value->data[0],
-        gr_bytes(value->data + VALUE_HEAD_BYTES, value->size - VALUE_HEAD_BYTES));
+    gr_writer_clear(value);
+    write_head(value);
+}
+
+// The value is the end of `out`, from `at` on.
+static void value_seal(struct gr_writer *out, size_t at, struct gr_bytes row_key)
+{
+    gr_assert(!out->bad);
+    uint8_t *value = out->data + at;
+    uint32_t sum = gr_disk_sum(
+        row_key, value[0], gr_bytes(value + VALUE_HEAD_BYTES, out->size - at - VALUE_HEAD_BYTES));
     for (int i = 0; i < 4; i++)
-        value->data[1 + i] = (uint8_t)(sum >> (8 * i));
+        value[1 + i] = (uint8_t)(sum >> (8 * i));
 }
 
 // Fills in the sum and hands the row over.
 static void value_end(
     struct gr_writer *value, struct gr_bytes row_key, const struct gr_disk_sink *sink)
 {
-    value_seal(value, row_key);
+    value_seal(value, 0, row_key);
     sink->put(sink->host, row_key, gr_writer_bytes(value));
 }
 
@@ -390,17 +397,19 @@ static bool is_one_string(const struct gr_record *record)
 }
 
 // A dot names one value.
-static void write_string(struct gr_writer *value, struct gr_bytes row_key,
-    const struct gr_store_write *w, const struct gr_disk_sink *sink)
+static void write_string(
+    struct gr_bytes row_key, const struct gr_store_write *w, const struct gr_disk_sink *sink)
 {
     const struct gr_sibling *string = w->record->sibling;
-    value_begin(value);
-    write_fields(value, w->record);
-    value_seal(value, row_key);
+    struct gr_writer *out = sink->begin_string(sink->host, row_key);
+    size_t at = out->size;
+    write_head(out);
+    write_fields(out, w->record);
+    value_seal(out, at, row_key);
     bool is_unchanged = !w->anew && w->before != NULL && is_one_string(w->before) &&
                         gr_dot_equal(&w->before->sibling->dot, &string->dot);
-    sink->put_string(sink->host, row_key, gr_writer_bytes(value),
-        (uint32_t)(value->size - EMPTY_CONTEXT_BYTES - string->value.size),
+    sink->end_string(sink->host,
+        (uint32_t)(out->size - at - EMPTY_CONTEXT_BYTES - string->value.size),
         (uint32_t)string->value.size, is_unchanged);
 }
 
@@ -416,8 +425,8 @@ static void write_record(struct gr_arena *arena, struct gr_writer *value,
         return;
     }
     if (w->record->count == 1 && w->record->sibling->value.size >= SPLIT_BYTES_MIN &&
-        w->may_split && sink->put_string != NULL && is_one_string(w->record)) {
-        write_string(value, row_key, w, sink);
+        w->may_split && sink->begin_string != NULL && is_one_string(w->record)) {
+        write_string(row_key, w, sink);
         return;
     }
     struct gr_record own = *w->record;

@@ -53,10 +53,10 @@ struct gr_disk_sink {
     struct gr_disk_scratch *scratch; // kept from one write to the next by who writes much, or NULL
     // All keys from <= k < to go. Only a write that is `anew` or discards rows needs it.
     void (*clear)(void *host, struct gr_bytes from, struct gr_bytes to);
-    // Like `put`, for a value whose bytes from `at` on have a string of that size. With `is_unchanged`, the row
-    // has that string already, and as many bytes after it. It may be NULL.
-    void (*put_string)(void *host, struct gr_bytes key, struct gr_bytes value, uint32_t at,
-        uint32_t size, bool is_unchanged);
+    // Together like `put`, for a value that is appended to the returned writer. From `at` on, it has a string of that
+    // size. With `is_unchanged`, the row has that string already, and as many bytes after it. Both may be NULL.
+    struct gr_writer *(*begin_string)(void *host, struct gr_bytes key);
+    void (*end_string)(void *host, uint32_t at, uint32_t size, bool is_unchanged);
 };
 struct gr_disk_scratch {
     struct gr_arena arena;
