@@ -104,8 +104,8 @@ uint8_t *gr_writer_grow(struct gr_writer *writer, size_t size)
     if (need > writer->capacity || writer->data == NULL) {
         // Never more than it may take: gr_writer_reserve looks at this alone.
         size_t capacity = GR_MIN(GR_MAX(writer->capacity * 2, 256), GR_MAX(writer->size_max, 1));
-        // A few small fields usually follow a large value, and must not cause another copy of it.
-        size_t spare = GR_MIN(GR_MIN(need / 64, 4096), writer->size_max - need);
+        // Small items usually follow a large value, and must not cause another copy of it.
+        size_t spare = GR_MIN(need / 64, writer->size_max - need);
         writer->capacity = GR_MAX(capacity, need + spare);
         writer->data = gr_hook_memory(writer->data, writer->capacity);
     }

@@ -511,6 +511,7 @@ void gr_redis_input(struct gr_redis *session, struct gr_bytes bytes)
             session->moved = gr_hook_memory(session->moved, 0);
     }
     if (session->input.size > 0) {
+        gr_resp_reserve(&session->parser, &session->input, session->input_at);
         gr_write_bytes(&session->input, bytes);
         session->ending = session->input.bad; // a gap would make words of values
         gr_redis_pump(session);

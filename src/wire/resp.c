@@ -80,6 +80,16 @@ void gr_resp_parser_deinit(struct gr_resp_parser *parser)
     *parser = (struct gr_resp_parser){.left = -1, .bulk = -1};
 }
 
+void gr_resp_reserve(const struct gr_resp_parser *parser, struct gr_writer *input, size_t at)
+{
+    enum { RECEIVED_BYTES_MIN = 1 << 20 }; // a client cannot claim memory by announcing a size
+    if (parser->bulk < 0 || input->size < RECEIVED_BYTES_MIN)
+        return;
+    size_t end = at + parser->at + (size_t)parser->bulk;
+    if (end > input->size && end <= input->size_max)
+        (void)gr_writer_reserve(input, end - input->size);
+}
+
 void gr_resp_parser_next(struct gr_resp_parser *parser)
 {
     if (parser->capacity > PLACES_IDLE) {

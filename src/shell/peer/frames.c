@@ -136,6 +136,17 @@ size_t gr_frames_take(struct gr_conn *conn, struct gr_bytes input)
     return taken;
 }
 
+void gr_frames_reserve(struct gr_conn *conn)
+{
+    enum { LARGE_BYTES = 1 << 20 };
+    struct gr_bytes body;
+    size_t size = 0;
+    enum gr_err err = gr_frame_split(gr_writer_bytes(&conn->in), GR_FRAME_BYTES_MAX, &body, &size);
+    // The last read can go beyond the frame.
+    if (conn->done && err == GR_ERR_NOT_FOUND && size > LARGE_BYTES)
+        (void)gr_writer_reserve(&conn->in, size + GR_STREAM_READ_BYTES - conn->in.size);
+}
+
 uint8_t gr_conn_version(const struct gr_conn *conn)
 {
     gr_assert(conn->done);

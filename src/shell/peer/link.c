@@ -419,8 +419,10 @@ static void on_bytes(struct gr_stream *stream, struct gr_bytes bytes)
         gr_writer_consume(&conn->in, taken);
     else
         gr_write_bytes(&conn->in, gr_bytes(input.data + taken, input.size - taken));
-    if (conn->in.size > 0)
+    if (conn->in.size > 0) {
+        gr_frames_reserve(conn);
         say_moves(conn);
+    }
     if (conn->in.bad)
         gr_conn_close(conn, "received a frame that exceeds the size limit");
     else if (conn->in.size == 0 && conn->in.capacity > KEEP_BYTES_MAX)

@@ -47,6 +47,8 @@ void gr_conn_guest(struct gr_conn *conn, struct gr_bytes talk);
 
 // Steps every whole frame; returns how much of the input they took.
 size_t gr_frames_take(struct gr_conn *conn, struct gr_bytes input);
+// Makes room in conn->in for the rest of a large frame, which doubling would copy twice.
+void gr_frames_reserve(struct gr_conn *conn);
 // Handles the contents of a PUBLISH frame (broadcast.c). False: they are malformed.
 bool gr_broadcast_take(struct gr_conn *conn, struct gr_bytes bytes);
 bool gr_broadcast_take_relay(
