@@ -675,9 +675,9 @@ size_t gr_redis_unread(const struct gr_redis *session)
 
 size_t gr_redis_held(const struct gr_redis *session)
 {
-    return unread(session).size + session->output.size + session->transaction.reply.size +
-           session->held + session->gathered + session->transaction.published.size +
-           session->subscriber.deferred.size;
+    return gr_resp_room(&session->parser, unread(session).size) + session->output.size +
+           session->transaction.reply.size + session->held + session->gathered +
+           session->transaction.published.size + session->subscriber.deferred.size;
 }
 
 size_t gr_redis_memory(const struct gr_redis *session)

@@ -10,7 +10,8 @@
 //   resp-1  at <= seen <= input size between calls; bytes before `seen` are never looked at again,
 //       except to read the one line that they are part of.
 //   resp-2  No count or size from the input takes memory before the bytes that it stands for are
-//       there.
+//       there. The exception is the rest of an argument, once 1 MiB of its command has arrived.
+//       That memory counts as held by the client.
 //   resp-3  After GR_RESP_BROKEN the parser is not used again: what follows cannot be told from
 //       data.
 //   resp-4  A command that is too large is refused as soon as it says so. A client sends all of it
@@ -80,12 +81,17 @@ void gr_resp_parser_deinit(struct gr_resp_parser *parser)
     *parser = (struct gr_resp_parser){.left = -1, .bulk = -1};
 }
 
+size_t gr_resp_room(const struct gr_resp_parser *parser, size_t received)
+{
+    enum { RECEIVED_BYTES_MIN = 1 << 20 }; // resp-2
+    if (parser->bulk < 0 || received < RECEIVED_BYTES_MIN)
+        return received;
+    return GR_MAX(received, parser->at + (size_t)parser->bulk);
+}
+
 void gr_resp_reserve(const struct gr_resp_parser *parser, struct gr_writer *input, size_t at)
 {
-    enum { RECEIVED_BYTES_MIN = 1 << 20 }; // a client cannot claim memory by announcing a size
-    if (parser->bulk < 0 || input->size < RECEIVED_BYTES_MIN)
-        return;
-    size_t end = at + parser->at + (size_t)parser->bulk;
+    size_t end = at + gr_resp_room(parser, input->size - at);
     if (end > input->size && end <= input->size_max)
         (void)gr_writer_reserve(input, end - input->size);
 }

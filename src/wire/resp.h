@@ -54,6 +54,8 @@ void gr_resp_parser_deinit(struct gr_resp_parser *parser);
 // GR_RESP_DROPPED it is the size of what can be forgotten; likewise.
 enum gr_resp_parsed gr_resp_parse(struct gr_resp_parser *parser, struct gr_bytes input);
 void gr_resp_parser_next(struct gr_resp_parser *parser);
+// The bytes that the input needs: those received, and the rest of a large argument (resp-2).
+size_t gr_resp_room(const struct gr_resp_parser *parser, size_t received);
 // Makes room in `input` for the rest of a large argument, which doubling would copy twice. Its command begins at `at`.
 void gr_resp_reserve(const struct gr_resp_parser *parser, struct gr_writer *input, size_t at);
 // Argument number i < parser->count: borrowed from `input`, or from the parser until its next.

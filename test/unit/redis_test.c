@@ -516,6 +516,20 @@ static void full_output(void **state)
         "-ERR reply exceeds the limit of 0 MiB; request less data at a time; 29 of 30 keys were processed\r\n");
 }
 
+// resp-2. The memory for the rest of a large argument counts toward client_memory.
+static void announced_size(void **state)
+{
+    (void)state;
+    static const uint8_t piece[1 << 16];
+    say("*3\r\n$3\r\nSET\r\n$1\r\na\r\n$8388608\r\n");
+    for (size_t sent = 0; sent < 2 << 20; sent += sizeof piece) {
+        size_t held = gr_redis_held(host.session);
+        assert_true(sent < 1 << 20 ? held < 1 << 20 : held > 8 << 20);
+        assert_true(gr_redis_memory(host.session) < 2 * held + sizeof piece);
+        gr_redis_input(host.session, gr_bytes(piece, sizeof piece));
+    }
+}
+
 static void split_input(void **state)
 {
     (void)state;
@@ -612,6 +626,7 @@ int main(void)
         REDIS_TEST(parked_time),
         REDIS_TEST(window),
         REDIS_TEST(full_output),
+        REDIS_TEST(announced_size),
         REDIS_TEST(split_input),
         REDIS_TEST(protocol_errors),
         REDIS_TEST(input_end),
