@@ -10,7 +10,7 @@ enum {
     GR_LOAD_ADDRESSES_MAX = 16,
     GR_LOAD_CONNECTIONS_MAX = 20000, // The caller raises the limit of open files.
     GR_LOAD_PIPELINE_MAX = 1024,
-    GR_LOAD_VALUE_BYTES_MAX = 1 << 20,
+    GR_LOAD_VALUE_BYTES_MAX = 2 << 20,   // It also limits a reply, such as that of HGETALL.
     GR_LOAD_WINDOW_BYTES_MAX = 64 << 20, // values in flight on one connection
     GR_LOAD_SECONDS_MAX = 3600,
 };
