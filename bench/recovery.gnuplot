@@ -13,7 +13,7 @@ unset key
 
 OURS = "#2050b0"
 THEIRS = "#b05000"
-caption(name, share) = sprintf(share == 0 ? "%s %.0f%%" : share < 1 ? "%s %.2f%%" : "%s %.1f%%", name, share)
+caption(name, share) = sprintf(share == 0 ? "%s: %.0f%%" : share < 1 ? "%s: %.2f%%" : "%s: %.1f%%", name, share)
 plot table using ($2 / 2):($0 - 0.19):($2 / 2):(0.17) with boxxyerror fill solid noborder lc rgb OURS, \
      table using ($3 / 2):($0 + 0.19):($3 / 2):(0.17) with boxxyerror fill solid noborder lc rgb THEIRS, \
      table using 2:($0 - 0.19):(caption("Gramme", $2)) with labels left offset 0.6, 0 textcolor rgb OURS, \
