@@ -287,6 +287,17 @@ static void limits_do_not_apply(void)
     expect_siblings("[a b c d e]");
 }
 
+static void a_page_needs_its_replicas(void)
+{
+    trio_expect(A, "GR.DUMP PAGE 0 4", "-ERR");
+    trio_expect(A, "GR.DUMP PAGE 0 two", "-ERR");
+    trio_expect(A, "GR.DUMP PAGE 0 2 2", "-ERR");
+    trio_cut(A);
+    trio_expect(A, "GR.DUMP PAGE 0", "-TRYAGAIN");
+    trio_check(trio_ask(A, "GR.DUMP PAGE 0 1")[0] == '[', "one replica answers a page");
+    trio_mend();
+}
+
 int main(void)
 {
     static const struct trio_story stories[] = {
@@ -294,6 +305,7 @@ int main(void)
         {"pages are bounded and throttled", pages_are_bounded_and_throttled, 2,
             {GR_CANARY_DUMP_UNTHROTTLED}},
         {"all holders are merged", all_holders_are_merged, 2, {GR_CANARY_DUMP_QUORUM_ONLY}},
+        {"a page needs its replicas", a_page_needs_its_replicas, 2, {GR_CANARY_NONE}},
         {"lost rows are noticed", lost_rows_are_noticed, 2, {GR_CANARY_DUMP_UNVERIFIED}},
         {"present keys stay", present_keys_stay, 2, {GR_CANARY_RESTORE_OVERWRITES}},
         {"the TTL comes first", ttl_comes_first, 2, {GR_CANARY_RESTORE_TTL_LAST}},
