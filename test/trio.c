@@ -422,16 +422,6 @@ const struct gr_node *trio_node(int node)
     return trio.host[node].node;
 }
 
-char trio_letter_at(int node, char first)
-{
-    for (char name[2] = {first};; name[0]++) {
-        struct gr_key key = gr_key_make(gr_bytes_text(GR_BUCKET_FIRST), gr_bytes_text(name));
-        gr_assert(name[0] <= 'z');
-        if (gr_route_coordinator(trio_node(B), &key) == node)
-            return name[0];
-    }
-}
-
 struct gr_record trio_stored(int node, const char *key)
 {
     struct gr_key named = gr_key_make(gr_bytes_text("default"), gr_bytes_text(key));

@@ -89,8 +89,6 @@ uint32_t trio_rows(int node, enum gr_disk_kind kind);
 struct gr_sum trio_sum(int node); // of the Merkle trees of all partitions
 int trio_nodes(void);
 int64_t trio_ms(void);
-// The next letter from `first` on whose key that node coordinates.
-char trio_letter_at(int node, char first);
 // What its disk has of a key; likewise.
 struct gr_record trio_stored(int node, const char *key);
 

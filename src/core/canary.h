@@ -432,8 +432,6 @@
     X(REWRITTEN_UNVERIFIED, "rewritten-unverified", "script/exchange_rewritten_here", "a record that was lost and written again is offered unverified") \
     X(PAGES_EXPOSED, "pages-exposed", "unit/transfer", "each repaired page of a key is stored at once") \
     X(ORPHAN_CLAIMS, "orphan-claims", "unit/claim", "a command keeps its claim after its sender has failed") \
-    X(FAILS_OVER_TWICE, "fails-over-twice", "unit/claim", "a block waits for a frozen coordinator again at its second key") \
-    X(FAILOVER_LASTS, "failover-lasts", "unit/claim", "a block that begins after a failover claims no key") \
     X(STUCK_RUNS, "stuck-runs", "unit/claim", "a stuck command runs after its key was handed over") \
     X(SLOW_DECLINES, "slow-declines", "unit/health", "a demoted rival declines the claims of healthy nodes") \
     X(BOTH_GRANTED, "both-granted", "unit/health", "two nodes without a link both get a third one's grant") \

@@ -35,7 +35,6 @@ struct gr_peer {
     struct gr_instant tell_at; // when it may get the next progress report
     uint32_t watchers;         // calls that depend on it
     struct gr_instant last_ping, probation_ends;
-    struct gr_wall silent_since;
     bool pinging, silent;
     bool returned;        // it was silent, and has answered since the last gr_reach_look
     bool draining;        // it coordinates no new commands in this run

@@ -240,7 +240,6 @@ enum gr_reach_change gr_reach_look(struct gr_node *node, uint16_t member)
         gr_probe(&node->probes, GR_PROBE_PEER_SILENT);
         gr_health_suspect(node, member);
         peer->silent = true;
-        peer->silent_since = node->wall;
         change = GR_REACH_SILENT;
     }
     struct gr_instant due = next_ping(node, peer);

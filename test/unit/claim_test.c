@@ -1,7 +1,6 @@
 // Tests of the handover of coordination (core/command/claim.c), and of the copies that a write waits for
 // (core/request/put_spread.c).
 #include <stdlib.h>
-#include <string.h>
 
 #include "test/trio.h"
 
@@ -85,69 +84,6 @@ static void a_stuck_command_follows_the_claimant(void)
     trio_slow(A, (struct trio_slowness){0});
     trio_expect(A, "", "3");
     trio_expect(C, "GET k", "acb");
-}
-
-// A freezes when it has granted that many locks. The receiver is the next owner, or the one after it.
-static void fail_over_after(uint32_t locks)
-{
-    for (int node = B; node <= C; node++) {
-        trio_anew_with(TRIO);
-        begin_block(node, "APPEND x a", "APPEND y a");
-        trio_delay(A, true);
-        trio_begin(node, "EXEC");
-        while (gr_node_stats(trio_node(A)).locks < locks)
-            trio_pass(1);
-        trio_mute(A, true);
-        int64_t began = trio_ms();
-        trio_expect(node, "", "[1 1]");
-        int64_t waits = gr_span_ms(trio_ms() - began).ns / trio_config(node)->failover_timeout.ns;
-        trio_check(waits == 1, "the block waits for one failover_timeout");
-        trio_mute(A, false);
-        trio_mend();
-    }
-}
-
-// claim-5.
-static void a_block_fails_over_once(void)
-{
-    fail_over_after(0);
-}
-
-// claim-5.
-static void a_restarted_block_fails_over_once(void)
-{
-    fail_over_after(1);
-}
-
-// claim-5. The clock of the receiver may be set back after the failover.
-static void a_later_block_claims(void)
-{
-    for (int64_t skew_ms = 0; skew_ms >= -500; skew_ms -= 500) {
-        trio_anew_with(TRIO);
-        trio_mute(A, true);
-        begin_block(B, "APPEND x a", "APPEND y a");
-        trio_expect(B, "EXEC", "[1 1]");
-        trio_skew(B, skew_ms);
-        uint64_t claims = trio_sent(GR_MSG_BID);
-        begin_block(B, "APPEND x b", "APPEND y b");
-        trio_expect(B, "EXEC", "[2 2]");
-        trio_check(trio_sent(GR_MSG_BID) > claims, "its keys are claimed");
-    }
-}
-
-// claim-5. A owns only the first key.
-static void a_failover_spares_other_keys(void)
-{
-    trio_ring("AB BC", "ABC");
-    trio_mend();
-    char first[] = "APPEND x a", second[] = "APPEND x a";
-    *strchr(first, 'x') = trio_letter_at(A, 'a');
-    *strchr(second, 'x') = trio_letter_at(B, 'a');
-    begin_block(B, first, second);
-    trio_mute(A, true);
-    uint64_t claims = trio_sent(GR_MSG_BID);
-    trio_expect(B, "EXEC", "[1 1]");
-    trio_check(trio_sent(GR_MSG_BID) > claims, "the second key is claimed");
 }
 
 // claim-10.
@@ -361,11 +297,6 @@ int main(void)
         {"a waiting reply refuses no claim", a_waiting_reply_refuses_no_claim, 2, {GR_CANARY_NONE}},
         {"a stuck command follows the claimant", a_stuck_command_follows_the_claimant, 2,
             {GR_CANARY_STUCK_RUNS}},
-        {"a block fails over once", a_block_fails_over_once, 2, {GR_CANARY_FAILS_OVER_TWICE}},
-        {"a failover spares other keys", a_failover_spares_other_keys, 1, {0}},
-        {"a restarted block fails over once", a_restarted_block_fails_over_once, 2,
-            {GR_CANARY_FAILS_OVER_TWICE}},
-        {"a later block claims its keys", a_later_block_claims, 2, {GR_CANARY_FAILOVER_LASTS}},
         {"a claim ends with its sender", a_claim_ends_with_its_sender, 2,
             {GR_CANARY_ORPHAN_CLAIMS}},
         {"N shrinks during a claim", n_shrinks_during_a_claim, 3, {0}},

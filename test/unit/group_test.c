@@ -299,13 +299,24 @@ static void slow_commits_release_later_keys(void)
     trio_everywhere("MGET k0 k20 k39", "[2 2 3]");
 }
 
+// The next letter from `first` on whose key that node coordinates.
+static char letter_at(int node, char first)
+{
+    for (char name[2] = {first};; name[0]++) {
+        struct gr_key key = key_of(name);
+        gr_assert(name[0] <= 'z');
+        if (gr_route_coordinator(trio_node(B), &key) == node)
+            return name[0];
+    }
+}
+
 // commit_order-4. C fails while the first script waits for its sync.
 static void later_unit_loses_a_lock(void)
 {
     trio_ring("ABC CAB", "ABC");
     trio_mend();
-    char first = trio_letter_at(A, 'a'), kept = trio_letter_at(A, (char)(first + 1)),
-         lost = trio_letter_at(C, 'a');
+    char first = letter_at(A, 'a'), kept = letter_at(A, (char)(first + 1)),
+         lost = letter_at(C, 'a');
     char commands[64];
     snprintf(commands, sizeof commands, "EVAL INCR 1 %c;EVAL INCR 2 %c %c", first, kept, lost);
     trio_hold_syncs(true);

@@ -13,9 +13,8 @@
 //       (route-6) is newer than the last write of a rival.
 //   claim-4  A transaction that has other locks restarts when its claim is refused, so claims cannot deadlock.
 //   claim-5  A failure does not delay a command twice. It needs no claim if its sender has already waited for
-//       a failed owner. That includes every key of a transaction that was in progress when their owner became silent.
-//       A command that is stuck for half of write_timeout refuses no claim, nor do those that only wait to reply after
-//       it. If it has not written yet, it then goes to another coordinator, because its read is outdated.
+//       a failed owner. A command that is stuck for half of write_timeout refuses no claim, nor do those that only
+//       wait to reply after it. If it has not written yet, it then goes to another coordinator, because its read is outdated.
 //   claim-6  The claim of a partition ends when a rival that was unreachable may have returned.
 //   claim-7  A grant says how long the rival has been idle in the partition. That is at most the age of the
 //       link, because the rival may have restarted. No clocks are compared.

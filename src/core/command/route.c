@@ -211,23 +211,6 @@ static bool is_needed(struct gr_node *node, const struct route *route)
            !GR_RULE(node, FAILED_EXTENDED);
 }
 
-// claim-5. A voter before the target has become silent since the transaction's first attempt began.
-static bool has_outlasted_voter(const struct gr_node *node, const struct route *route)
-{
-    const struct gr_command *command = &route->command;
-    if (command->kind != GR_COMMAND_LOCK || !GR_RULE(node, FAILS_OVER_TWICE))
-        return false;
-    struct gr_preference list =
-        gr_holder_list(node, gr_ring_partition(node->ring, command->request.key.slot));
-    for (uint8_t i = 0; i < list.n && list.voter[i] != route->target; i++) {
-        const struct gr_peer *peer = &node->peer[list.voter[i]];
-        if (peer->silent && peer->silent_since.ms <= node->wall.ms && // The clock can be set back.
-            (gr_hybrid_ms(command->age) < peer->silent_since.ms || !GR_RULE(node, FAILOVER_LASTS)))
-            return true;
-    }
-    return false;
-}
-
 // The target, if there was one, has certainly not executed the command.
 static void next_target(struct gr_node *node, struct route *route)
 {
@@ -264,8 +247,6 @@ static void next_target(struct gr_node *node, struct route *route)
     } else {
         route->target = route->tried[route->tried_count++] = (uint16_t)next;
     }
-    if (has_outlasted_voter(node, route))
-        route->command.fails_over = true;
     route->chosen = node->now;
     send_to_target(node, route);
 }
