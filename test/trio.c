@@ -306,10 +306,15 @@ void trio_replace_disk(int node)
     settle();
 }
 
+void trio_mute_link(int a, int b, bool mutes)
+{
+    trio.host[a].mutes[b] = trio.host[b].mutes[a] = mutes;
+}
+
 void trio_mute(int node, bool mutes)
 {
     for (int n = 0; n < trio.nodes; n++)
-        trio.host[n].mutes[node] = trio.host[node].mutes[n] = mutes;
+        trio_mute_link(n, node, mutes);
 }
 
 void trio_skew(int node, int64_t ms)

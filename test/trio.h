@@ -27,6 +27,8 @@ void trio_check(bool good, const char *what);
 const char *trio_take_failure(void); // the first one since the previous call, or ""
 
 void trio_link(int a, int b, bool up);
+// The link stays up, and loses all messages.
+void trio_mute_link(int a, int b, bool mutes);
 void trio_cut(int node); // off from both others
 void trio_heal(void);    // all links are up, and nothing is compared yet
 void trio_pass(int64_t ms);

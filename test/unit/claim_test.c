@@ -86,6 +86,20 @@ static void a_stuck_command_follows_the_claimant(void)
     trio_expect(C, "GET k", "acb");
 }
 
+// claim-5, claim-8. Only the block's first key fails over. A is alive, and has a lock on the second.
+static void a_block_claims_after_its_failover(void)
+{
+    trio_hold_lock("y", true);
+    begin_block(B, "APPEND x a", "APPEND y a");
+    trio_mute_link(A, B, true);
+    trio_begin(B, "EXEC");
+    trio_pass(700);
+    trio_check(trio_stored(C, "y").count == 0, "the block waits for the lock");
+    trio_hold_lock("y", false);
+    trio_expect(B, "", "[1 1]");
+    trio_mute_link(A, B, false);
+}
+
 // claim-10.
 static void a_claim_ends_with_its_sender(void)
 {
@@ -297,6 +311,8 @@ int main(void)
         {"a waiting reply refuses no claim", a_waiting_reply_refuses_no_claim, 2, {GR_CANARY_NONE}},
         {"a stuck command follows the claimant", a_stuck_command_follows_the_claimant, 2,
             {GR_CANARY_STUCK_RUNS}},
+        {"a block claims a key after its failover", a_block_claims_after_its_failover, 2,
+            {GR_CANARY_UNCLAIMED}},
         {"a claim ends with its sender", a_claim_ends_with_its_sender, 2,
             {GR_CANARY_ORPHAN_CLAIMS}},
         {"N shrinks during a claim", n_shrinks_during_a_claim, 3, {0}},
