@@ -3,7 +3,7 @@
 project(
     'gramme',
     'c',
-    version: '0.5.0',
+    version: '0.6.0',
     license: 'Apache-2.0',
     meson_version: '>=0.61.0',
     default_options: [

@@ -1,6 +1,6 @@
 # The Gramme image. Build it in the top directory of the source tree:
 #
-#   docker build -f packaging/container/Dockerfile -t gramme:0.5.0 .
+#   docker build -f packaging/container/Dockerfile -t gramme:0.6.0 .
 FROM debian:12-slim AS build
 # The build context has no git history. --build-arg SOURCE_COMMIT="$(tools/source-commit)" names the commit.
 ARG SOURCE_COMMIT

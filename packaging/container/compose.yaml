@@ -2,7 +2,7 @@
 name: gramme
 
 x-node: &node
-  image: gramme:0.5.0
+  image: gramme:0.6.0
   restart: unless-stopped
   # The drain takes at most 30 seconds.
   stop_grace_period: 60s

@@ -93,7 +93,7 @@ spec:
               app.kubernetes.io/name: gramme
       containers:
         - name: gramme
-          image: gramme:0.5.0
+          image: gramme:0.6.0
           env:
             - name: GRAMME_NAME
               valueFrom:
