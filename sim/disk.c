@@ -5,7 +5,7 @@
 // node.
 #include <string.h>
 
-#include "core/data/paged/pages.h"
+#include "core/data/pages.h"
 #include "sim/world.h"
 #include "wire/disk/disk.h"
 

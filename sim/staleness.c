@@ -1,4 +1,4 @@
-// The oracle for replication lag and bounded reads (core/repair/lag.c, core/request/read/get_bounded.c).
+// The oracle for replication lag and bounded reads (core/repair/lag.c, core/request/get_bounded.c).
 //
 // It knows since when each holder has had each write. A copy that was lost does not count any more.
 // All times are the simulator's own, which no clock jump affects.

@@ -24,7 +24,7 @@
 #include <stdio.h>
 
 #include "core/data/change.h"
-#include "core/data/paged/pages.h"
+#include "core/data/pages.h"
 #include "sim/world.h"
 
 // Of each command the names under which a record has it. False: typed_oracle-2.

@@ -3,7 +3,7 @@
 #define GR_API_PATTERN_H
 
 #include "base/bytes.h"
-#include "core/data/strict/patterns.h"
+#include "core/data/patterns.h"
 #include "core/members/facts.h"
 
 enum {

@@ -23,7 +23,7 @@
 #include "base/random.h"
 #include "base/timers.h"
 #include "core/call.h"
-#include "core/data/paged/wide_write.h"
+#include "core/data/wide_write.h"
 #include "core/node.h"
 #include "core/pace.h"
 #include "core/peer.h"
@@ -178,7 +178,7 @@ struct gr_cache {
     uint32_t turn; // counts evictions
 };
 
-// The counted blocks of rank indexes (replica/paged/ranks.c).
+// The counted blocks of rank indexes (replica/ranks.c).
 struct gr_ranks {
     struct gr_map by_key;
     struct gr_list by_use;
@@ -238,14 +238,14 @@ struct gr_node {
     uint64_t bare_in;           // the last ring in which, in this run, nothing was held; 0: none
     uint64_t holds_number;      // of the last WRITE that changed what is held here, not told yet; 0
     struct gr_map calls, latches, keyops, pages, hint_reads;
-    struct gr_map transactions, lock_holders; // command/transaction/transaction.c, command/locks.c
+    struct gr_map transactions, lock_holders; // command/transaction.c, command/locks.c
     struct gr_map shared_locks;               // replica/lock.c
-    struct gr_key_usage *usage;               // command/transaction/usage.c
-    struct gr_map grouped;                    // attempts, by number (command/transaction/group.c)
+    struct gr_key_usage *usage;               // command/usage.c
+    struct gr_map grouped;                    // attempts, by number (command/group.c)
     struct gr_list unsent;                    // commands that wait for a ping (command/route.c)
-    struct gr_list open_batches;    // reads that wait for the next tick (request/read/get_batch.c)
+    struct gr_list open_batches;    // reads that wait for the next tick (request/get_batch.c)
     struct gr_list open_increments; // likewise (command/increments.c)
-    uint32_t long_recounts;         // request/paged/get_recount.c
+    uint32_t long_recounts;         // request/get_recount.c
     uint32_t executing;             // commands that this node coordinates, and commits
     struct gr_timer reach_timer;
     struct gr_health_state health;
@@ -255,7 +255,7 @@ struct gr_node {
     struct gr_ranks ranks;
     struct gr_list receiving; // messages that are arriving in pieces
     uint64_t generations;     // that this run has begun (row_layout-5)
-    uint32_t hidden;          // keys whose readers wait for a write (replica/paged/pending_write.c)
+    uint32_t hidden;          // keys whose readers wait for a write (replica/pending_write.c)
     struct gr_list paused;    // pending writes that wait for the store
     struct gr_timer pending_timer;
     struct gr_timer lock_timer; // lock-6
@@ -295,7 +295,7 @@ struct gr_node {
     struct gr_handover *handover;
     struct gr_patterns patterns;  // of strict keys
     struct gr_strict *strict;     // NULL until it is needed
-    struct gr_map strict_commits; // command/strict/strict_commit.c
+    struct gr_map strict_commits; // command/strict_commit.c
 };
 
 // cleanup-4. The job has new work.

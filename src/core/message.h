@@ -2,9 +2,9 @@
 #ifndef GR_CORE_MESSAGE_H
 #define GR_CORE_MESSAGE_H
 
+#include "core/data/ballot.h"
 #include "core/data/floor.h"
 #include "core/data/merkle.h"
-#include "core/data/strict/ballot.h"
 #include "core/message_table.h"
 #include "core/request.h"
 

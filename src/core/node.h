@@ -25,7 +25,7 @@
 #include "core/canary.h"
 #include "core/data/keyspace.h"
 #include "core/data/merkle.h"
-#include "core/data/strict/patterns.h"
+#include "core/data/patterns.h"
 #include "core/message.h"
 #include "core/progress.h"
 #include "core/throttle.h"
@@ -73,7 +73,7 @@ struct gr_node_config {
     uint32_t page_rows;          // a collection with more rows is paged; likewise
     uint32_t batch_elements;     // of a key, that one batch writes or one read names
     uint32_t write_elements;     // of a key, that a transaction changes in one write
-    uint32_t rank_block_rows;    // of a counted block (replica/paged/ranks.c)
+    uint32_t rank_block_rows;    // of a counted block (replica/ranks.c)
     uint32_t read_batch_max;     // reads that share a message, up to GR_MATCH_KEYS_MAX; 0: none do
     uint32_t index_page_rows;    // that background work reads from an index at once; at least 4
     size_t exchange_bytes;       // of the copies of one exchange, and of its keys
@@ -108,7 +108,7 @@ struct gr_hint {
     struct gr_record record; // the delta: its context says what the writer saw, never a fill
 };
 
-// One slice of a pending write (replica/paged/pending_write.c).
+// One slice of a pending write (replica/pending_write.c).
 struct gr_pending_row {
     struct gr_key key;
     struct gr_dot dot;
@@ -364,7 +364,7 @@ void gr_node_load_clock(
     struct gr_node *node, uint32_t partition, struct gr_actor actor, struct gr_interval interval);
 void gr_node_load_partition(
     struct gr_node *node, uint32_t partition, int64_t count, struct gr_sum sum);
-// The clock of the partition's staged copies (core/replica/exchange/staged_copy.c). It is borrowed.
+// The clock of the partition's staged copies (core/replica/staged_copy.c). It is borrowed.
 void gr_node_load_staged(struct gr_node *node, uint32_t partition, const struct gr_clock *staged);
 // staged_copy-1. `pending` is the dot of a write that is being applied to the record in steps, or NULL.
 bool gr_staged_is_copy(const struct gr_record *stored, const struct gr_clock *clock,
@@ -375,7 +375,7 @@ void gr_node_load_floor(struct gr_node *node, const struct gr_floor *floor);
 void gr_node_load_leftover(struct gr_node *node, uint32_t partition);
 void gr_node_load_holds(struct gr_node *node, const struct gr_holds *holds);
 void gr_node_load_hint(struct gr_node *node, const struct gr_hint *hint);
-// A write that was not finished (replica/paged/pending_write.c). Its rows come in order.
+// A write that was not finished (replica/pending_write.c). Its rows come in order.
 void gr_node_load_pending(struct gr_node *node, const struct gr_pending_row *row);
 // The store has rows of an old generation.
 void gr_node_load_garbage(struct gr_node *node);

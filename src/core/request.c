@@ -1,7 +1,7 @@
 // Copies of requests that must wait, either in the host's queue or for a preliminary read.
 //
 // Owns: nothing. Copies live in the caller's arena.
-#include "core/data/paged/wide_write.h"
+#include "core/data/wide_write.h"
 #include "core/message.h"
 
 static const struct gr_origin *copy_origins(

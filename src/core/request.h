@@ -84,7 +84,7 @@ enum gr_expire_condition {
     GR_EXPIRE_XX_LT, // likewise, and only if there is one
 };
 
-// How recent the answer to a GET must be (request/read/get_bounded.c).
+// How recent the answer to a GET must be (request/get_bounded.c).
 enum gr_freshness {
     GR_FRESH_QUORUM,  // as R replicas have it
     GR_FRESH_BOUNDED, // one replica answers if it is within max_age, else R do
@@ -99,7 +99,7 @@ struct gr_declared_key {
     struct gr_scope scope; // the elements that are known to be needed; only names
 };
 
-// What an attempt expects to use. It may use other keys too (command/transaction/group.c).
+// What an attempt expects to use. It may use other keys too (command/group.c).
 struct gr_declaration {
     const struct gr_declared_key *key; // a key may be repeated
     uint32_t count;

@@ -2,7 +2,7 @@
 #ifndef GR_WIRE_BALLOT_H
 #define GR_WIRE_BALLOT_H
 
-#include "core/data/strict/ballot.h"
+#include "core/data/ballot.h"
 #include "wire/field.h"
 
 void gr_field_write_epoch(struct gr_field_out *out, struct gr_epoch epoch);

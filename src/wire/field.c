@@ -12,7 +12,7 @@
 // borrowed from the input.
 #include "wire/field.h"
 
-#include "core/data/paged/bound.h"
+#include "core/data/bound.h"
 #include "wire/field_marks.h"
 
 #include <string.h>

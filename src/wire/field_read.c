@@ -3,7 +3,7 @@
 // Owns: nothing. Results are in the arena, or point into the input.
 #include "wire/field.h"
 
-#include "core/data/paged/bound.h"
+#include "core/data/bound.h"
 #include "wire/field_marks.h"
 
 #include <string.h>

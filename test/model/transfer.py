@@ -1,8 +1,8 @@
 #!/usr/bin/env python3
 """Executable specification of an exchange that streams a partition to a new owner in bounded memory.
 
-The new owner stores its copies before it joins the source's clock (src/core/replica/exchange/staged_copy.c). Both nodes
-forget the writes that the other has received (src/core/replica/exchange/watch.c). Meanwhile clients write, replication
+The new owner stores its copies before it joins the source's clock (src/core/replica/staged_copy.c). Both nodes
+forget the writes that the other has received (src/core/replica/watch.c). Meanwhile clients write, replication
 is late or lost, exchanges fail, and a source loses records. After each step, every key of every replica must satisfy:
 
   replaced  a write that its state covers and lacks was replaced by a write that the state covers,

@@ -1,4 +1,4 @@
-// Tests of bounded reads and their stamps (core/request/read/get_bounded.c, core/stamps.c), on three nodes.
+// Tests of bounded reads and their stamps (core/request/get_bounded.c, core/stamps.c), on three nodes.
 //
 // A node that is low on disk space rejects new data. That is how a source misses a write here.
 #include <stdio.h>

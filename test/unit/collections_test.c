@@ -1,5 +1,5 @@
 // Tests of sorted sets, lists and paged keys on three nodes. Keys are paged from five rows on.
-#include "core/data/paged/pages.h"
+#include "core/data/pages.h"
 #include "core/data/spoken.h"
 #include "test/trio.h"
 

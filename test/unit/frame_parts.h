@@ -2,7 +2,7 @@
 #ifndef GR_TEST_UNIT_FRAME_PARTS_H
 #define GR_TEST_UNIT_FRAME_PARTS_H
 
-#include "core/data/paged/pages.h"
+#include "core/data/pages.h"
 #include "core/message.h"
 #include "test/unit/ballot_parts.h"
 #include "test/unit/frame_command_parts.h"

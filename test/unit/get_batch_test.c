@@ -1,4 +1,4 @@
-// Tests of batched reads (core/request/read/get_batch.c), on three nodes.
+// Tests of batched reads (core/request/get_batch.c), on three nodes.
 #include <string.h>
 
 #include "test/trio.h"

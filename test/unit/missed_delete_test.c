@@ -1,5 +1,5 @@
 // Tests the repair of a paged key whose delete a replica has missed (offer_pages-4), on three nodes.
-#include "core/data/paged/pages.h"
+#include "core/data/pages.h"
 #include "test/unit/large_keys.h"
 
 enum { PARTS_MAX = MEMBERS / 2 }; // page by page, there are two for each member

@@ -9,7 +9,7 @@
 #include <cmocka.h>
 
 #include "core/data/change.h"
-#include "core/data/paged/pages.h"
+#include "core/data/pages.h"
 #include "core/data/row_layout.h"
 #include "redis/data/redis_score.h"
 #include "sim/world.h"

@@ -1,9 +1,9 @@
-// Transfers of partitions that exceed the buffers of an exchange (core/repair/copy.c, core/replica/exchange/staged_copy.c and
+// Transfers of partitions that exceed the buffers of an exchange (core/repair/copy.c, core/replica/staged_copy.c and
 // watch.c). A and B own all keys at first. C then replaces B, which is its source.
 #include <stdio.h>
 #include <string.h>
 
-#include "core/data/paged/pages.h"
+#include "core/data/pages.h"
 #include "core/repair/repair.h"
 #include "test/trio.h"
 

@@ -6,7 +6,7 @@
 #include <poll.h>
 
 #include "bin/backup/transfer.h"
-#include "core/data/strict/ballot.h"
+#include "core/data/ballot.h"
 
 enum { REPLY_MS = 30000, PAUSE_MS = 100 };
 

@@ -8,7 +8,7 @@
 #include "bin/backup/pipe.h"
 #include "bin/backup/report.h"
 #include "core/data/bucket.h"
-#include "core/data/strict/patterns.h"
+#include "core/data/patterns.h"
 #include "wire/resp.h"
 
 // It must not keep the entry.

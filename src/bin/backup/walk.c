@@ -12,7 +12,7 @@
 #include <poll.h>
 
 #include "bin/backup/transfer.h"
-#include "core/data/paged/pages.h"
+#include "core/data/pages.h"
 
 // One call of gr_walk_page.
 struct step {

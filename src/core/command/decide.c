@@ -26,7 +26,7 @@
 
 #include "base/hash.h"
 #include "core/command/command.h"
-#include "core/data/paged/pages.h"
+#include "core/data/pages.h"
 
 bool gr_decide_counts(const struct gr_request *request)
 {

@@ -35,7 +35,7 @@
 // Owns: a copy of the command and of the quorum read, in the call's arena. Limits: calls_max,
 // memory_max.
 #include "core/command/execute.h"
-#include "core/data/paged/pages.h"
+#include "core/data/pages.h"
 
 enum extent { AS_NAMED, WHOLE, LARGE };
 

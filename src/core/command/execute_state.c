@@ -4,7 +4,7 @@
 //
 // Owns: nothing. Results live in node->scratch.
 #include "core/command/execute.h"
-#include "core/data/paged/pages.h"
+#include "core/data/pages.h"
 
 bool gr_task_is_counted(const struct gr_task *task)
 {

@@ -105,7 +105,7 @@ struct gr_used_key {
     size_t write_bytes;
     uint64_t units; // commit-8: those that have used it since its first change, a bit each,
     enum gr_outcome outcome; // and what became of its write
-    // Of a strict key (strict/strict_commit.c).
+    // Of a strict key (strict_commit.c).
     uint64_t term;                   // of its lock; 0: the key is ordinary
     struct gr_wall granted, expires; // strict_task-2: at the former, it had not expired yet
     struct gr_used_key *next_part;   // in a circle, during a round; or NULL
@@ -285,7 +285,7 @@ bool gr_commit_go_on(struct gr_node *node, struct gr_transaction *tx);
 struct gr_unit_outcomes gr_commit_outcomes(
     const struct gr_node *node, const struct gr_transaction *tx);
 
-// ---- strict/strict_commit.c ----------------------------------------------------------------------
+// ---- strict_commit.c ----------------------------------------------------------------------
 
 // The time at which a step sees a strict key whose TTL has passed at `now`.
 struct gr_wall gr_strict_time_of_due(struct gr_node *node, struct gr_transaction *tx,

@@ -25,9 +25,9 @@
 // Owns: nothing. Results live in the caller's arena.
 #include "core/data/change.h"
 
+#include "core/data/bound.h"
 #include "core/data/draft.h"
-#include "core/data/paged/bound.h"
-#include "core/data/paged/pages.h"
+#include "core/data/pages.h"
 
 // counter-2, counter-4.
 static struct gr_record removed(struct gr_arena *arena, const struct gr_record *element)

@@ -27,8 +27,8 @@
 
 #include "base/hash.h"
 #include "base/sort.h"
-#include "core/data/paged/bound.h"
-#include "core/data/paged/pages.h"
+#include "core/data/bound.h"
+#include "core/data/pages.h"
 
 static const struct gr_record nothing;
 

@@ -58,7 +58,7 @@ gr_cursor gr_merkle_first(const struct gr_ring *ring, uint32_t partition, uint32
 struct gr_sum gr_merkle_sum(const struct gr_sum *leaf, uint32_t from, uint32_t to);
 
 // Equal for records with the same siblings and expiry times, whatever their contexts are. It does not
-// need values, and it is never 0. Nodes compare it (request/read/get_batch.c).
+// need values, and it is never 0. Nodes compare it (request/get_batch.c).
 uint64_t gr_merkle_fingerprint(const struct gr_record *whole);
 
 #endif

@@ -12,7 +12,7 @@
 //   copy-2  Pages with values also carry the keys that this replica has. They are not requested if it has
 //       more than twice as many keys as it lacks writes.
 //   copy-3  Beyond stage_bytes, and when an exchange fails, the copies are written before the join
-//       (replica/exchange/staged_copy.c). The runs then become about twice that large, so that few copies are unverified.
+//       (replica/staged_copy.c). The runs then become about twice that large, so that few copies are unverified.
 //   copy-4  After a page whose keys this replica has nearly all, the next one has no values. That does not apply to
 //       the copies of this exchange.
 //

@@ -1,4 +1,4 @@
-// Offers a paged key: only the pages that differ, and then the head (data/paged/pages.c; §4.7).
+// Offers a paged key: only the pages that differ, and then the head (data/pages.c; §4.7).
 //
 // The key needs this if either replica has it paged. The other replica computes a page table from
 // its whole record. page_changes.c stores the merged pages of a key together.
@@ -13,7 +13,7 @@
 //       a check, and only if no corruption was found since the exchange began. Its context would
 //       otherwise claim that the lost elements were removed.
 //   offer_pages-4  If many pages differ, and one of them shows that the paged replica has missed a removal, the whole
-//       state of the other replica is tried once (exchange/whole_state.c). The key then begins again with its
+//       state of the other replica is tried once (whole_state.c). The key then begins again with its
 //       table. If both replicas are paged, it continues with that page.
 //
 //   read the head -PART-> TABLE -PARTED-> for each page that differs: read it -PART-> -PARTED->

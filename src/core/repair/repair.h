@@ -206,7 +206,7 @@ void gr_exchange_on_message(struct gr_node *node, uint16_t peer, const struct gr
 // (exchange-1).
 void gr_exchange_learn(struct gr_node *node, uint32_t partition, uint16_t peer,
     const struct gr_clock *seen, const struct gr_past *past);
-// The two halves of that (exchange/clock_join.c). The join also writes the copies of `x`, unless that is NULL (exchange-7).
+// The two halves of that (clock_join.c). The join also writes the copies of `x`, unless that is NULL (exchange-7).
 void gr_clock_join_learn(
     struct gr_node *node, uint32_t partition, const struct gr_clock *seen, struct gr_exchange *x);
 void gr_clock_join_report(

@@ -2,11 +2,11 @@
 #ifndef GR_CORE_REPLICA_REPLICA_H
 #define GR_CORE_REPLICA_REPLICA_H
 
+#include "core/data/bound.h"
 #include "core/data/change.h"
-#include "core/data/paged/bound.h"
-#include "core/data/paged/pages.h"
+#include "core/data/pages.h"
 #include "core/placement/holder.h"
-#include "core/replica/exchange/exchange.h"
+#include "core/replica/exchange.h"
 
 // ---- latch.c --------------------------------------------------------------------------------
 

@@ -10,7 +10,7 @@
 #include <inttypes.h>
 #include <stdlib.h>
 
-#include "core/data/paged/pages.h"
+#include "core/data/pages.h"
 #include "core/data/score.h"
 #include "redis/redis_inside.h"
 #include "wire/backup/entry.h"

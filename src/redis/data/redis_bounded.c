@@ -1,4 +1,4 @@
-// Decides which reads are bounded (core/request/read/get_bounded.c): READONLY, MAXAGE and AFTER.
+// Decides which reads are bounded (core/request/get_bounded.c): READONLY, MAXAGE and AFTER.
 //
 //   redis_bounded-1  The cluster's max_age applies to a read that only returns data. It does not
 //       apply to transactions, to reads between WATCH and EXEC, to the reads that another protocol

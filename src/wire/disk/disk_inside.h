@@ -5,7 +5,7 @@
 #include <endian.h>
 
 #include "base/hash.h"
-#include "core/data/paged/pages.h"
+#include "core/data/pages.h"
 #include "wire/disk/disk.h"
 
 enum {

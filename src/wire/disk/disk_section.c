@@ -10,7 +10,7 @@
 //       that may remove the first or last element looks for the next one. A sliding window therefore
 //       never scans the tombstones that it leaves behind.
 //   disk_section-3  Rows that are only counted are not read if the replica has counted them before
-//       (core/replica/paged/ranks.c).
+//       (core/replica/ranks.c).
 //
 // Owns: nothing. Limits: a read passes PASSED_MAX rows, and returns about GR_BATCH_BYTES.
 #include <stdlib.h>

@@ -25,7 +25,7 @@
 
 #include <string.h>
 
-#include "core/data/paged/pages.h"
+#include "core/data/pages.h"
 #include "core/data/row_layout.h"
 
 static void on_record(void *host, const struct gr_entry *entry);

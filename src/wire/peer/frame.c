@@ -15,7 +15,7 @@
 #include "wire/peer/frame.h"
 
 #include "base/hash.h"
-#include "core/data/paged/pages.h"
+#include "core/data/pages.h"
 #include "wire/peer/frame_inside.h"
 #include "wire/peer/talk.h"
 

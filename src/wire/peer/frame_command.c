@@ -2,7 +2,7 @@
 // of frame.c apply.
 //
 // Owns nothing.
-#include "core/data/paged/pages.h"
+#include "core/data/pages.h"
 #include "wire/backup/entry.h"
 #include "wire/peer/frame_inside.h"
 

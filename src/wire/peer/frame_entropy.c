@@ -2,7 +2,7 @@
 // partitions. See frame.c, of which this is a part: its invariants are this file's.
 //
 // Owns: nothing. Bounds: GR_FRAME_ITEMS_MAX, GR_MERKLE_LEAVES_MAX sums.
-#include "core/data/paged/pages.h"
+#include "core/data/pages.h"
 #include "wire/peer/frame_inside.h"
 
 enum { HASH_BYTES = 8 };

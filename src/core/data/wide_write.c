@@ -2,13 +2,13 @@
 //
 //   wide_write-1  A node has the elements of a wide write once. Copies of the record share them.
 //   wide_write-2  Whatever reads every value does so one slice at a time: sending (pieces.c), storing the
-//       pending write (replica/paged/pending_write.c), and merging (replica/paged/steps.c). Each slice has the key's own
+//       pending write (replica/pending_write.c), and merging (replica/steps.c). Each slice has the key's own
 //       siblings and context. A pause after each leaves the processor and the disk to other keys.
 //   wide_write-3  A replica sends nothing while it applies a wide write, which can take seconds. The timeout
 //       of such a write therefore grows with its size, and so does the wait before a fallback node is asked.
 //
 // Owns: nothing. Limits: a slice has an eighth of the elements of a batch, and about SLICE_BYTES.
-#include "core/data/paged/wide_write.h"
+#include "core/data/wide_write.h"
 
 enum { SLICES = 8, SLICE_BYTES = 128 << 10 };
 

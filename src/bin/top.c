@@ -11,7 +11,7 @@
 #include "base/sort.h"
 #include "bin/ask.h"
 #include "bin/output.h"
-#include "bin/top/top_clients.h"
+#include "bin/top_clients.h"
 #include "wire/resp.h"
 
 // The answers of one refresh.

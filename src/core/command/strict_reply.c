@@ -6,7 +6,7 @@
 //       writes ignore the reserve, because a gap would block deletes too.
 //
 // Owns: nothing.
-#include "core/command/strict/strict_task.h"
+#include "core/command/strict_task.h"
 
 void gr_strict_task_finish(
     struct gr_node *node, struct gr_strict_task *strict, struct gr_result *result)

@@ -19,7 +19,7 @@
 // Owns: the head of the key and the exceptions, in the scan's arena. Limits: one write of exceptions.
 #include "base/sort.h"
 #include "core/command/transaction.h"
-#include "core/data/paged/pages.h"
+#include "core/data/pages.h"
 
 struct gr_exceptions {
     struct gr_arena arena;

@@ -12,7 +12,7 @@
 //       writes ignore locks, so the first read can lack one that was acknowledged before the attempt began.
 //
 // Owns: the declared keys, in the group's arena.
-#include "core/command/transaction/group.h"
+#include "core/command/group.h"
 
 enum {
     CONFLICTS_MAX = 3,

@@ -1,6 +1,6 @@
 // What a replica keeps for its anti-entropy exchanges. replica.h includes it.
-#ifndef GR_CORE_REPLICA_EXCHANGE_EXCHANGE_H
-#define GR_CORE_REPLICA_EXCHANGE_EXCHANGE_H
+#ifndef GR_CORE_REPLICA_EXCHANGE_H
+#define GR_CORE_REPLICA_EXCHANGE_H
 
 #include "core/inside.h"
 

@@ -1,6 +1,6 @@
 // A command on a strict key at its coordinator. Shared by strict_task.c and strict_commit.c.
-#ifndef GR_CORE_COMMAND_STRICT_STRICT_TASK_H
-#define GR_CORE_COMMAND_STRICT_STRICT_TASK_H
+#ifndef GR_CORE_COMMAND_STRICT_TASK_H
+#define GR_CORE_COMMAND_STRICT_TASK_H
 
 #include "core/command/execute.h"
 #include "core/strict/strict.h"

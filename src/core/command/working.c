@@ -26,7 +26,7 @@
 #include <string.h>
 
 #include "core/command/transaction.h"
-#include "core/data/paged/pages.h"
+#include "core/data/pages.h"
 
 enum { NAMES_MAX = 32, SMALL_ROWS = 128, COMPACT_BYTES_MIN = 64 << 10, RECORDS_BYTES = 640 };
 

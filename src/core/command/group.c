@@ -21,7 +21,7 @@
 //       if it declares several keys.
 //
 // Owns: the attempts and their waiting requests, in the call's arena. Limits: GR_GROUP_UNITS_MAX, memory_max.
-#include "core/command/transaction/group.h"
+#include "core/command/group.h"
 
 enum { TURNS_SHARE = 8 };
 

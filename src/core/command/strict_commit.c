@@ -10,7 +10,7 @@
 //       A group restarts instead, because some of its units may have begun after the expiry.
 //
 // Owns: node->strict_commits.
-#include "core/command/strict/strict_task.h"
+#include "core/command/strict_task.h"
 #include "core/command/transaction.h"
 
 // ---- at the transaction's node -----------------------------------------------------------------

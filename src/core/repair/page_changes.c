@@ -4,7 +4,7 @@
 // of that write.
 //
 //   page_changes-1  A replica that votes only computes the merge of a page, and keeps the elements that would change.
-//   page_changes-2  They are stored before the head, as a pending write without a dot (replica/paged/pending_write.c).
+//   page_changes-2  They are stored before the head, as a pending write without a dot (replica/pending_write.c).
 //       The head is refused if that write fails (pages-3).
 //   page_changes-3  A page is stored at once if the changes of its key already exceed the limits of one write, or if
 //       the node is short of memory.

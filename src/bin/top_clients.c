@@ -1,5 +1,5 @@
 // The part of gramme top that lists the connections with the highest cost, from CLIENT LIST of each node.
-#include "bin/top/top_clients.h"
+#include "bin/top_clients.h"
 
 #include <stdio.h>
 #include <string.h>

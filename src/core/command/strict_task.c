@@ -12,9 +12,9 @@
 //   STARTING -election-> QUEUED -the key's latch-> REPLYING -a round-> answered
 //
 // Owns: a copy of the command and its result, in the call's arena. Limits: calls_max, memory_max.
-#include "core/command/strict/strict_task.h"
+#include "core/command/strict_task.h"
 
-#include "core/data/paged/pages.h"
+#include "core/data/pages.h"
 
 static void enqueue(struct gr_node *node, struct gr_strict_task *strict);
 

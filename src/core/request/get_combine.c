@@ -20,7 +20,7 @@
 //       totals. If that replica does not include the others, all read them in the second round.
 //
 // Owns: the clocks and page checksums of the answers, in the get's arena.
-#include "core/data/paged/pages.h"
+#include "core/data/pages.h"
 #include "core/request/get.h"
 
 void gr_combine_init(const struct gr_node *node, struct gr_get *get)

@@ -1,6 +1,6 @@
 // The state of a group of transactions. Shared by group.c and group_keys.c.
-#ifndef GR_CORE_COMMAND_TRANSACTION_GROUP_H
-#define GR_CORE_COMMAND_TRANSACTION_GROUP_H
+#ifndef GR_CORE_COMMAND_GROUP_H
+#define GR_CORE_COMMAND_GROUP_H
 
 #include "core/command/transaction.h"
 

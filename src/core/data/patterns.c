@@ -3,7 +3,7 @@
 //   patterns-1  A key is strict if any strict pattern selects it. Otherwise it is closed if any closed one does.
 //
 // Owns: nothing.
-#include "core/data/strict/patterns.h"
+#include "core/data/patterns.h"
 
 #include "base/glob.h"
 #include "base/hash.h"

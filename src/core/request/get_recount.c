@@ -17,7 +17,7 @@
 //
 // Owns: the names, in the call's arena. Limits: GR_BATCH_ELEMENTS names per replica; ATTEMPTS_MAX attempts;
 // LONG_MAX_COUNT recounts of more than FEW_READS reads at a time, which leaves time for repair.
-#include "core/data/paged/pages.h"
+#include "core/data/pages.h"
 #include "core/request/get.h"
 
 enum { ATTEMPTS_MAX = 3, FEW_READS = 16, LONG_MAX_COUNT = 16 };

@@ -21,7 +21,7 @@
 //       of the write that is merged, or if it is a share.
 //
 // Owns: nothing. Results live in the caller's arena.
-#include "core/data/paged/pages.h"
+#include "core/data/pages.h"
 
 enum { PAGE_SHIFT = GR_PLACE_BITS - GR_PAGE_BITS };
 

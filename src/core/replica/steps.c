@@ -1,4 +1,4 @@
-// Divides a replica's operation on a large key into steps of one batch each (data/paged/pages.c; §4.5).
+// Divides a replica's operation on a large key into steps of one batch each (data/pages.c; §4.5).
 //
 // Most operations name few elements and need no steps. The others are wide writes, and what would touch
 // every element: a write with a key context, and the removal of leftover contexts, flushed elements or

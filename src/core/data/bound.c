@@ -14,7 +14,7 @@
 //       have been read, and a partial bound proves nothing.
 //
 // Owns: nothing.
-#include "core/data/paged/bound.h"
+#include "core/data/bound.h"
 
 #include "core/data/folder.h"
 
