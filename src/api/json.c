@@ -6,16 +6,6 @@
 #include "api/text.h"
 #include "wire/base64.h"
 
-// With the standard alphabet, and padded.
-static void write_base64(struct gr_writer *to, struct gr_bytes bytes)
-{
-    size_t start = to->size;
-    gr_base64_write(to, bytes);
-    for (size_t i = start; i < to->size; i++)
-        to->data[i] = to->data[i] == '-' ? '+' : to->data[i] == '_' ? '/' : to->data[i];
-    gr_write_bytes(to, gr_bytes("==", (3 - bytes.size % 3) % 3));
-}
-
 // `at` points to a valid UTF-8 sequence of several bytes. Returns their number.
 static size_t write_escaped(struct gr_writer *to, const uint8_t *at)
 {
@@ -35,7 +25,7 @@ static void write_string(struct gr_writer *to, struct gr_bytes bytes, bool is_as
 {
     if (!gr_text_is_utf8(bytes)) {
         gr_text_add(to, "{\"base64\":\"");
-        write_base64(to, bytes);
+        gr_base64_write_standard(to, bytes);
         gr_text_add(to, "\"}");
         return;
     }

@@ -12,6 +12,7 @@
 //
 // Owns: http->head and http->body. Limits: GR_HTTP_HEAD_BYTES_MAX, GR_HTTP_HEADERS_MAX, body_max.
 #include <jansson.h>
+#include <openssl/crypto.h>
 
 #include "http/http_inside.h"
 #include "wire/resp.h"
@@ -282,14 +283,6 @@ bool gr_http_accepts(const struct gr_http *http, const char *type)
     return false;
 }
 
-static int hex_digit(uint8_t byte)
-{
-    uint8_t letter = byte | 0x20;
-    return byte >= '0' && byte <= '9'       ? byte - '0'
-           : letter >= 'a' && letter <= 'f' ? letter - 'a' + 10
-                                            : -1;
-}
-
 bool gr_http_decode(
     struct gr_arena *arena, struct gr_bytes text, bool plus_is_space, struct gr_bytes *ret)
 {
@@ -298,10 +291,11 @@ bool gr_http_decode(
     for (size_t i = 0; i < text.size; i++) {
         uint8_t byte = text.data[i];
         if (byte == '%') {
-            if (i + 2 >= text.size || hex_digit(text.data[i + 1]) < 0 ||
-                hex_digit(text.data[i + 2]) < 0)
+            if (i + 2 >= text.size || OPENSSL_hexchar2int(text.data[i + 1]) < 0 ||
+                OPENSSL_hexchar2int(text.data[i + 2]) < 0)
                 return false;
-            byte = (uint8_t)(16 * hex_digit(text.data[i + 1]) + hex_digit(text.data[i + 2]));
+            byte = (uint8_t)(16 * OPENSSL_hexchar2int(text.data[i + 1]) +
+                             OPENSSL_hexchar2int(text.data[i + 2]));
             i += 2;
         } else if (byte == '+' && plus_is_space) {
             byte = ' ';

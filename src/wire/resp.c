@@ -21,6 +21,7 @@
 // places, one line; the input itself is the caller's, and never more than command_max.
 #include "wire/resp.h"
 
+#include <openssl/crypto.h>
 #include <stdio.h>
 #include <string.h>
 
@@ -155,14 +156,6 @@ static uint8_t unescaped(uint8_t byte)
     }
 }
 
-static int hex_digit(uint8_t byte)
-{
-    if (byte >= '0' && byte <= '9')
-        return byte - '0';
-    byte |= 0x20;
-    return byte >= 'a' && byte <= 'f' ? byte - 'a' + 10 : -1;
-}
-
 static bool is_space(uint8_t byte)
 {
     return byte == ' ' || (byte >= '\t' && byte <= '\r');
@@ -180,8 +173,8 @@ static bool read_quoted(struct gr_resp_parser *parser, struct gr_bytes line, siz
             return *at == line.size || is_space(line.data[*at]);
         }
         if (byte == '\\' && quote == '"' && i + 1 < line.size) {
-            int high = i + 3 < line.size ? hex_digit(line.data[i + 2]) : -1;
-            int low = i + 3 < line.size ? hex_digit(line.data[i + 3]) : -1;
+            int high = i + 3 < line.size ? OPENSSL_hexchar2int(line.data[i + 2]) : -1;
+            int low = i + 3 < line.size ? OPENSSL_hexchar2int(line.data[i + 3]) : -1;
             if (line.data[i + 1] == 'x' && high >= 0 && low >= 0) {
                 byte = (uint8_t)(high << 4 | low);
                 i += 3;

@@ -40,6 +40,7 @@ unit_tests = [
     ['frame_command', gr_wire_dep],
     ['disk', gr_wire_dep],
     ['disk_hint', gr_wire_dep],
+    ['base64', gr_wire_dep],
     ['token', gr_wire_dep],
     ['handshake', gr_wire_dep],
     ['renewal', gr_wire_dep],

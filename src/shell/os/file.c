@@ -4,6 +4,7 @@
 #include <ctype.h>
 #include <errno.h>
 #include <fcntl.h>
+#include <openssl/crypto.h>
 #include <stdio.h>
 #include <string.h>
 #include <sys/stat.h>
@@ -160,24 +161,16 @@ char *gr_text_trim(char *text)
     return text;
 }
 
-static int digit_of(char c)
-{
-    if (c >= '0' && c <= '9')
-        return c - '0';
-    if (c >= 'a' && c <= 'f')
-        return c - 'a' + 10;
-    return c >= 'A' && c <= 'F' ? c - 'A' + 10 : -1;
-}
-
 bool gr_text_parse_hex(const char *text, uint8_t *ret, size_t size)
 {
     if (strlen(text) != 2 * size)
         return false;
     for (size_t i = 0; i < 2 * size; i++)
-        if (digit_of(text[i]) < 0)
+        if (OPENSSL_hexchar2int((uint8_t)text[i]) < 0)
             return false;
     for (size_t i = 0; i < size; i++)
-        ret[i] = (uint8_t)(digit_of(text[2 * i]) << 4 | digit_of(text[2 * i + 1]));
+        ret[i] = (uint8_t)(OPENSSL_hexchar2int((uint8_t)text[2 * i]) << 4 |
+                           OPENSSL_hexchar2int((uint8_t)text[2 * i + 1]));
     return true;
 }
 
