@@ -36,10 +36,7 @@ add_project_arguments(
     ),
     language: 'c',
 )
-add_project_link_arguments(
-    cc.get_supported_link_arguments('-Wl,-z,relro', '-Wl,-z,now'),
-    language: 'c',
-)
+add_project_link_arguments('-Wl,-z,relro', '-Wl,-z,now', language: 'c')
 
 # The sanitizers replace the functions that fortify would check, and fortify needs the optimizer.
 if get_option('b_sanitize') == 'none' and get_option('optimization') not in ['0', 'g', 'plain']
@@ -95,15 +92,4 @@ endif
 subdir('bench')
 
 # What `make build` builds: everything but the tests, which Ninja's own `all` includes.
-programs = []
-foreach room : ['base', 'core', 'wire', 'api', 'redis', 'http', 'store', 'shell', 'client']
-    if is_variable('gr_' + room + '_lib')
-        programs += get_variable('gr_' + room + '_lib')
-    endif
-endforeach
-foreach program : ['gramme_lib', 'gramme_exe', 'gramme_generated']
-    if is_variable(program)
-        programs += get_variable(program)
-    endif
-endforeach
-alias_target('programs', programs)
+alias_target('programs', gramme_exe, gramme_lib, gramme_generated)

@@ -76,52 +76,50 @@ elif get_option('b_sanitize') != 'none'
     seed_args += '--once'
 endif
 
-if sim_sources.length() > 0
-    sim_exe = executable(
-        'gramme-sim',
-        sim_sources,
-        c_args: [
-            '-DSIM_KNOWN_FILE="@0@"'.format(meson.current_source_dir() / 'known_failures.txt'),
-            '-DSIM_SEEDS_FILE="@0@"'.format(meson.current_source_dir() / 'seeds.txt'),
-        ],
-        include_directories: [inc, inc_top],
-        dependencies: [gr_base_dep, gr_core_canaries_dep, gr_wire_dep, gr_store_dep, sim_plan_dep],
-        build_by_default: false,
-    )
-    test(
-        'sim random',
-        sim_exe,
-        args: [seed_args, '--first', '1', '--seeds', random_seeds],
-        suite: 'sim',
-        protocol: 'tap',
-        timeout: 300,
-    )
-    test(
-        'sim strict',
-        sim_exe,
-        args: [seed_args, '--strict', '--first', '1', '--seeds', random_seeds],
-        suite: 'sim',
-        protocol: 'tap',
-        timeout: 300,
-    )
-    # Sanitizers slow it down by far more than they could find here.
-    if get_option('b_sanitize') == 'none'
-        test('sim overload', sim_exe, args: ['--overload', '--tap'], suite: 'sim', protocol: 'tap', timeout: 120)
-    endif
-    test(
-        'sim crowd',
-        sim_exe,
-        args: ['--crowd', '--tap', '--members', get_option('b_sanitize') == 'none' ? '300' : '60', '--minutes', '2'],
-        suite: 'sim',
-        protocol: 'tap',
-        timeout: 300,
-    )
-    # Without sanitizers only: each rule left out must be noticed, however fast the machine is.
-    if get_option('b_sanitize') == 'none'
-        test('sim canaries', sim_exe, args: ['--canaries', '--tap'], suite: 'sim', protocol: 'tap', timeout: 600)
-        test('sim rare probes', sim_exe, args: '--rare-probes', suite: 'sim', protocol: 'tap', timeout: 600)
-        test('sim known failures', sim_exe, args: ['--known-failures', '--tap'], suite: 'sim', protocol: 'tap', timeout: 300)
-        test('sim oracles', files('oracles_test'), args: sim_exe, suite: 'sim', protocol: 'tap', timeout: 300)
-        test('sim minimise', files('minimise_test'), args: sim_exe, suite: 'sim', protocol: 'tap', timeout: 300)
-    endif
+sim_exe = executable(
+    'gramme-sim',
+    sim_sources,
+    c_args: [
+        '-DSIM_KNOWN_FILE="@0@"'.format(meson.current_source_dir() / 'known_failures.txt'),
+        '-DSIM_SEEDS_FILE="@0@"'.format(meson.current_source_dir() / 'seeds.txt'),
+    ],
+    include_directories: [inc, inc_top],
+    dependencies: [gr_base_dep, gr_core_canaries_dep, gr_wire_dep, gr_store_dep, sim_plan_dep],
+    build_by_default: false,
+)
+test(
+    'sim random',
+    sim_exe,
+    args: [seed_args, '--first', '1', '--seeds', random_seeds],
+    suite: 'sim',
+    protocol: 'tap',
+    timeout: 300,
+)
+test(
+    'sim strict',
+    sim_exe,
+    args: [seed_args, '--strict', '--first', '1', '--seeds', random_seeds],
+    suite: 'sim',
+    protocol: 'tap',
+    timeout: 300,
+)
+# Sanitizers slow it down by far more than they could find here.
+if get_option('b_sanitize') == 'none'
+    test('sim overload', sim_exe, args: ['--overload', '--tap'], suite: 'sim', protocol: 'tap', timeout: 120)
+endif
+test(
+    'sim crowd',
+    sim_exe,
+    args: ['--crowd', '--tap', '--members', get_option('b_sanitize') == 'none' ? '300' : '60', '--minutes', '2'],
+    suite: 'sim',
+    protocol: 'tap',
+    timeout: 300,
+)
+# Without sanitizers only: each rule left out must be noticed, however fast the machine is.
+if get_option('b_sanitize') == 'none'
+    test('sim canaries', sim_exe, args: ['--canaries', '--tap'], suite: 'sim', protocol: 'tap', timeout: 600)
+    test('sim rare probes', sim_exe, args: '--rare-probes', suite: 'sim', protocol: 'tap', timeout: 600)
+    test('sim known failures', sim_exe, args: ['--known-failures', '--tap'], suite: 'sim', protocol: 'tap', timeout: 300)
+    test('sim oracles', files('oracles_test'), args: sim_exe, suite: 'sim', protocol: 'tap', timeout: 300)
+    test('sim minimise', files('minimise_test'), args: sim_exe, suite: 'sim', protocol: 'tap', timeout: 300)
 endif

@@ -15,20 +15,16 @@ gr_base_sources = files(
 )
 
 gr_base_deps = [xxhash_dep]
-if gr_base_sources.length() > 0
-    gr_base_lib = static_library(
-        'gr_base',
-        gr_base_sources,
-        include_directories: inc,
-        dependencies: gr_base_deps,
-        # Unoptimized, xxHash keeps unused functions that call malloc, which tools/check rejects.
-        override_options: get_option('optimization') == '0' ? ['optimization=1'] : [],
-    )
-    gr_base_dep = declare_dependency(
-        include_directories: inc,
-        link_with: gr_base_lib,
-        dependencies: gr_base_deps,
-    )
-else
-    gr_base_dep = declare_dependency(include_directories: inc, dependencies: gr_base_deps)
-endif
+gr_base_lib = static_library(
+    'gr_base',
+    gr_base_sources,
+    include_directories: inc,
+    dependencies: gr_base_deps,
+    # Unoptimized, xxHash keeps unused functions that call malloc, which tools/check rejects.
+    override_options: get_option('optimization') == '0' ? ['optimization=1'] : [],
+)
+gr_base_dep = declare_dependency(
+    include_directories: inc,
+    link_with: gr_base_lib,
+    dependencies: gr_base_deps,
+)

@@ -108,20 +108,16 @@ gr_shell_deps = [
     argon2_dep,
     systemd_dep,
 ]
-if gr_shell_sources.length() > 0
-    gr_shell_lib = static_library(
-        'gr_shell',
-        gr_shell_sources,
-        include_directories: inc,
-        dependencies: gr_shell_deps,
-        override_options: cold_options,
-        c_args: '-DGRAMME_VERSION="@0@"'.format(meson.project_version()),
-    )
-    gr_shell_dep = declare_dependency(
-        include_directories: inc,
-        link_with: gr_shell_lib,
-        dependencies: gr_shell_deps,
-    )
-else
-    gr_shell_dep = declare_dependency(include_directories: inc, dependencies: gr_shell_deps)
-endif
+gr_shell_lib = static_library(
+    'gr_shell',
+    gr_shell_sources,
+    include_directories: inc,
+    dependencies: gr_shell_deps,
+    override_options: cold_options,
+    c_args: '-DGRAMME_VERSION="@0@"'.format(meson.project_version()),
+)
+gr_shell_dep = declare_dependency(
+    include_directories: inc,
+    link_with: gr_shell_lib,
+    dependencies: gr_shell_deps,
+)

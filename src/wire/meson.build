@@ -41,18 +41,14 @@ gr_wire_sources = files(
 )
 
 gr_wire_deps = [gr_base_dep, gr_core_dep, crypto_dep, ssl_dep, dependency('libzstd'), dependency('liblzf')]
-if gr_wire_sources.length() > 0
-    gr_wire_lib = static_library(
-        'gr_wire',
-        gr_wire_sources,
-        include_directories: inc,
-        dependencies: gr_wire_deps,
-    )
-    gr_wire_dep = declare_dependency(
-        include_directories: inc,
-        link_with: gr_wire_lib,
-        dependencies: gr_wire_deps,
-    )
-else
-    gr_wire_dep = declare_dependency(include_directories: inc, dependencies: gr_wire_deps)
-endif
+gr_wire_lib = static_library(
+    'gr_wire',
+    gr_wire_sources,
+    include_directories: inc,
+    dependencies: gr_wire_deps,
+)
+gr_wire_dep = declare_dependency(
+    include_directories: inc,
+    link_with: gr_wire_lib,
+    dependencies: gr_wire_deps,
+)
