@@ -37,7 +37,6 @@ check: build ## check the style and the dependency rules
 
 docs: build ## update the reference pages that the program generates
 	@$(RELEASE)/src/bin/gramme help cli >docs/reference/cli.md
-	@$(RELEASE)/src/bin/gramme help configuration >docs/reference/configuration.md
 	@$(RELEASE)/src/bin/gramme help metrics >docs/reference/metrics.md
 	@$(RELEASE)/src/bin/gramme help redis >docs/reference/redis-compatibility.md
 

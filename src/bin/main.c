@@ -68,6 +68,11 @@ static int no_verb(const char *word)
         like ? " (did you mean " : "", like ? guess.name : "", like ? "?)" : "");
 }
 
+static int print_embedded(struct gr_bytes page)
+{
+    return fwrite(page.data, 1, page.size, stdout) == page.size ? GR_EXIT_OK : GR_EXIT_ERROR;
+}
+
 int gr_verb_help(const struct gr_options *options, int argc, char **argv)
 {
     (void)options;
@@ -87,22 +92,16 @@ int gr_verb_help(const struct gr_options *options, int argc, char **argv)
         gr_reference_cli();
         return GR_EXIT_OK;
     }
-    if (argc == 1 && strcmp(argv[0], "configuration") == 0) {
-        gr_reference_configuration();
-        return GR_EXIT_OK;
-    }
     if (argc == 1 && strcmp(argv[0], "metrics") == 0) {
         gr_reference_metrics();
         return GR_EXIT_OK;
     }
-    if (argc == 1 && strcmp(argv[0], "man") == 0) {
-        gr_reference_man_command();
-        return GR_EXIT_OK;
-    }
-    if (argc == 1 && strcmp(argv[0], "man5") == 0) {
-        gr_reference_man_configuration();
-        return GR_EXIT_OK;
-    }
+    if (argc == 1 && strcmp(argv[0], "configuration") == 0)
+        return print_embedded(gr_reference_configuration);
+    if (argc == 1 && strcmp(argv[0], "man") == 0)
+        return print_embedded(gr_reference_man1);
+    if (argc == 1 && strcmp(argv[0], "man5") == 0)
+        return print_embedded(gr_reference_man5);
     int words = 0;
     const struct gr_verb *named = gr_verb_find(argc, argv, &words);
     bool found = false;

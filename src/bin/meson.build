@@ -49,8 +49,6 @@ gramme_sources = [gr_shell_hooks] + files(
     'output.c',
     'reference/cli.c',
     'reference/completion.c',
-    'reference/configuration.c',
-    'reference/manual.c',
     'reference/markdown.c',
     'reference/metrics.c',
     'relay.c',
@@ -71,6 +69,20 @@ gramme_sources += vcs_tag(
     input: 'commit.h.in',
     output: 'commit.h',
     fallback: 'unknown',
+)
+
+gramme_sources += custom_target(
+    'pages',
+    input: files('../../docs/reference/cli.md', '../../docs/reference/configuration.md'),
+    output: 'pages.c',
+    command: [
+        import('python').find_installation(),
+        files('reference/embed.py'),
+        find_program('lowdown', native: true),
+        meson.project_version(),
+        '@INPUT@',
+        '@OUTPUT@',
+    ],
 )
 
 allocator_dep = []
@@ -97,7 +109,7 @@ if gramme_sources.length() > 0
         override_options: cold_options,
         install: true,
     )
-    # The program prints its man pages and completion scripts, from the tables that it runs by.
+    # The program prints its man pages and completion scripts.
     gramme_generated = []
     foreach file : [
         ['gramme.1', ['help', 'man'], get_option('mandir') / 'man1'],

@@ -1,8 +1,8 @@
 // The tables that describe the `gramme` command line: commands, exit codes, environment variables
 // and files.
 //
-// main.c dispatches on the command table. `gramme help`, the man page, the CLI reference
-// and the shell completions (reference/) all come from these tables. verb.h describes the text format.
+// main.c dispatches on the command table. `gramme help`, the CLI reference and the shell
+// completions (reference/) all come from these tables. verb.h describes the text format.
 #include <limits.h>
 #include <stdio.h>
 #include <string.h>

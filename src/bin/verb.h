@@ -1,5 +1,5 @@
 // The verbs of `gramme` and its exit codes: two tables, which main.c runs, and from which help and
-// the man page are printed.
+// the CLI reference are printed.
 #ifndef GR_BIN_VERB_H
 #define GR_BIN_VERB_H
 
@@ -39,7 +39,7 @@ struct gr_verb {
 extern const struct gr_verb gr_verbs[];
 extern const size_t gr_verb_count;
 
-// Environment variables, and the sections that the man page and the CLI reference share.
+// Environment variables, and the other sections of the CLI reference.
 struct gr_term {
     const char *name, *story;
 };

@@ -12,8 +12,6 @@ gr_shell_sources = files(
     'clients/subscribers.c',
     'config/cluster.c',
     'config/config.c',
-    'config/config_doc.c',
-    'config/config_text.c',
     'config/datadir.c',
     'lua/fiber.c',
     'lua/script.c',

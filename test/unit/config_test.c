@@ -9,10 +9,7 @@
 
 #include <cmocka.h>
 
-#include "shell/config/cluster.h"
 #include "shell/config/config.h"
-#include "shell/config/config_doc.h"
-#include "wire/peer/agreed.h"
 
 static struct gr_config config;
 static char why[GR_WHY_BYTES];
@@ -405,57 +402,6 @@ static void test_rising_order(void **state)
     unlink(path);
 }
 
-static bool find_doc(enum gr_config_scope scope, const char *name, struct gr_config_doc *ret)
-{
-    for (int i = 0; gr_config_doc(scope, i, ret); i++)
-        if (strcmp(ret->name, name) == 0)
-            return true;
-    return false;
-}
-
-// config_doc-1
-static void test_every_setting_is_documented(void **state)
-{
-    (void)state;
-    struct gr_config_doc doc;
-    for (int i = 0; i < GR_SETTING_COUNT; i++) {
-        const struct gr_setting_info *info = gr_setting_info((enum gr_setting)i);
-        assert_true(find_doc(GR_CONFIG_SCOPE_NODE, info->name, &doc));
-        assert_non_null(strstr(doc.initial, info->initial));
-    }
-    assert_true(find_doc(GR_CONFIG_SCOPE_CLUSTER, "n", &doc));
-    for (enum gr_agreed_key key = GR_AGREED_R; key < GR_AGREED_KEYS; key++)
-        assert_true(find_doc(GR_CONFIG_SCOPE_CLUSTER, gr_agreed_name(key), &doc));
-}
-
-static void test_every_cluster_file_key_is_documented(void **state)
-{
-    (void)state;
-    struct gr_card member = {.name = "n1", .host = "h1", .peer = "h1:7390", .resp = "h1:7379"};
-    struct gr_cluster cluster;
-    struct gr_writer out;
-    gr_cluster_make(&cluster, 8, 1, 1, 1, &member, 1);
-    gr_writer_init(&out, GR_CLUSTER_FILE_BYTES_MAX);
-    gr_cluster_print(&out, &cluster);
-    gr_write_u8(&out, 0);
-    struct gr_config_doc doc;
-    int keys = 0;
-    for (char *rest = (char *)out.data, *line; (line = strsep(&rest, "\n")) != NULL;) {
-        if (line[0] == '#' || line[0] == '\0')
-            continue;
-        line[strcspn(line, " ")] = '\0';
-        if (!find_doc(GR_CONFIG_SCOPE_FILE, line, &doc))
-            fail_msg("the key %s is not documented", line);
-        keys++;
-    }
-    static const char *const after_rotation[] = {"secret_N", "pepper"};
-    for (size_t i = 0; i < GR_COUNT(after_rotation); i++, keys++)
-        assert_true(find_doc(GR_CONFIG_SCOPE_FILE, after_rotation[i], &doc));
-    assert_false(gr_config_doc(GR_CONFIG_SCOPE_FILE, keys, &doc));
-    gr_writer_deinit(&out);
-    gr_cluster_deinit(&cluster);
-}
-
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -471,8 +417,6 @@ int main(void)
         cmocka_unit_test(test_frames_left_behind),
         cmocka_unit_test(test_flags),
         cmocka_unit_test(test_rising_order),
-        cmocka_unit_test(test_every_setting_is_documented),
-        cmocka_unit_test(test_every_cluster_file_key_is_documented),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -6,8 +6,8 @@
 #include <string.h>
 
 #include "bin/verb.h"
+#include "core/members/agreed.h"
 #include "shell/config/config.h"
-#include "shell/config/config_doc.h"
 
 enum { WORD_BYTES = 64, OFFERED_MAX = 128 };
 
@@ -92,13 +92,14 @@ static void offer_examples(struct offers *offers, const struct gr_verb *verb)
 
 static void offer_arguments(struct offers *offers, const struct gr_verb *verb)
 {
-    struct gr_config_doc doc;
     offer_examples(offers, verb);
     if (verb->run == gr_verb_help)
         offer_commands(offers, NULL);
-    if (verb->run == gr_verb_cluster_set)
-        for (int i = 0; gr_config_doc(GR_CONFIG_SCOPE_CLUSTER, i, &doc); i++)
-            offer(offers, doc.name, "");
+    if (verb->run != gr_verb_cluster_set)
+        return;
+    offer(offers, "n", "");
+    for (enum gr_agreed_key key = 1; key < GR_AGREED_KEYS; key++)
+        offer(offers, gr_agreed_name(key), "");
 }
 
 // Offers the flags of the node settings, or the values of `previous` if that is one of them.

@@ -1,6 +1,6 @@
 // The table of cluster-wide settings.
 //
-// A new setting needs a row here, its reference text in shell/config/config_doc.c, and its use.
+// A new setting needs a row here, a section in docs/reference/configuration.md, and its use.
 // Parsing, printing, validation, the default and the help follow from the row.
 #ifndef GR_CORE_MEMBERS_AGREED_TABLE_H
 #define GR_CORE_MEMBERS_AGREED_TABLE_H

@@ -23,7 +23,7 @@ enum gr_config_kind {
     GR_CONFIG_SPAN,   // milliseconds
 };
 
-// symbol, name, kind, default, least, most, choices, help. Each also needs an entry in config_text.c.
+// symbol, name, kind, default, least, most, choices, help. Each needs a section in configuration.md.
 #define GR_SETTINGS(X)                                                                             \
     X(NAME, "name", WORD, "", 0, 0, "", "name of this node, unique in the cluster")                \
     X(DATA, "data", PATH, "", 0, 0, "", "data directory of this node")                             \
