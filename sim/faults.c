@@ -7,7 +7,6 @@
 //   faults-1  Nothing here draws from a generator: an action's numbers are the plan's.
 //   faults-2  A healed core is all up, all connected and never struck again.
 #include "sim/world.h"
-#include "wire/peer/frame.h"
 
 bool sim_strikes(struct sim *sim, enum sim_fault fault, uint64_t place, uint64_t n)
 {
@@ -249,7 +248,7 @@ static bool replace(struct sim *sim, const struct sim_action *action)
     if (n < 0)
         return false;
     if (action->number >= sim->plan.forward) {
-        while (old < sim->node_count && sim->node[old].version == GR_FRAME_VERSION)
+        while (old < sim->node_count && !sim->node[old].is_old)
             old++;
         if (old == sim->node_count)
             sim_speak(sim);
@@ -258,8 +257,8 @@ static bool replace(struct sim *sim, const struct sim_action *action)
         n = old;
     }
     struct sim_node *host = &sim->node[n];
-    host->version = GR_FRAME_VERSION + GR_FRAME_VERSION_MIN - host->version;
-    sim_tell(sim, "node %d: its next program speaks version %u", n, host->version);
+    host->is_old = !host->is_old;
+    sim_tell(sim, "node %d is %s", n, host->is_old ? "downgraded" : "upgraded");
     sim_crash(sim, n);
     make_keys_old(sim, n, sim->typed.key, SIM_TYPED_KEYS);
     make_keys_old(sim, n, sim->transactions.key, SIM_TX_KEYS);

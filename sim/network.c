@@ -239,7 +239,8 @@ void sim_network_link(struct sim *sim, struct sim_event *event)
     if (host->linked_run[peer] != (event->up ? run : 0))
         sim->link_bad[n][peer] = sim->link_bad[peer][n] = sim->now;
     host->linked_run[peer] = event->up ? run : 0;
-    host->spoken[peer] = GR_MIN(host->version, sim->node[peer].version);
+    host->spoken[peer] =
+        host->is_old || sim->node[peer].is_old ? GR_FRAME_VERSION_MIN : GR_FRAME_VERSION;
     sim_tell(sim, "node %d: link to node %d is %s, version %u", n, peer, event->up ? "up" : "down",
         host->spoken[peer]);
     if (event->up) {
@@ -299,7 +300,7 @@ void sim_network_relink(struct sim *sim)
 void sim_network_upgrade(struct sim *sim)
 {
     for (int n = 0; n < sim->node_count; n++)
-        sim->node[n].version = GR_FRAME_VERSION;
+        sim->node[n].is_old = false;
     for (int a = 0; a < sim->node_count; a++)
         for (int b = 0; b < a; b++)
             if (linked(sim, a, b) && (sim->node[a].spoken[b] < GR_FRAME_VERSION ||

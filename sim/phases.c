@@ -93,7 +93,7 @@ static void build_nodes(struct sim *sim)
             host->config.hint_bytes_max = SMALL_HINT_BYTES;
         host->skew_ms = (int64_t)gr_random_below(&random, 2 * (uint64_t)skew + 1) - skew;
         host->crash_after = -1;
-        host->version = sim->plan.old >> i & 1 ? GR_FRAME_VERSION_MIN : GR_FRAME_VERSION;
+        host->is_old = sim->plan.old >> i & 1;
         sim->spoken = !sim_plan_has(&sim->plan, SIM_VERSIONS);
         host->config.spoken = sim->spoken ? GR_FRAME_VERSION : GR_FRAME_VERSION_MIN;
         if (sim->strict.on)

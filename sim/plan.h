@@ -88,7 +88,7 @@ struct sim_plan {
     uint32_t on;                    // bits of classes
     uint32_t rate[SIM_FAULT_COUNT]; // per mille of messages or reads
     int nodes, replicas, clients, keys, ops;
-    uint32_t old; // nodes that speak the older version of frames at first, a bit each
+    uint32_t old; // nodes that run the previous release at first, a bit each
     int forward;  // number of the action of `versions` from which on nobody goes back
     int outside;  // of the nodes, those that own nothing at first
     bool blank;   // nobody holds anything at first, as in a cluster that was just made

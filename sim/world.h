@@ -219,7 +219,7 @@ struct sim_node {
     int ring;                             // index of the one that it knows
     struct sim_said heard[SIM_NODES_MAX]; // what it knows of the others
     uint64_t linked_run[SIM_NODES_MAX];   // of each peer, as the node believes; 0: link down
-    uint8_t version;                      // of frames: the highest that it speaks
+    bool is_old;                          // it runs the previous release
     uint8_t spoken[SIM_NODES_MAX];        // over the link to each peer, once it was up
     bool low_space;                       // its disk is below the reserve
     bool suspect[SIM_KEYS_MAX];           // the record is not what the clock says

@@ -102,12 +102,8 @@ static void send_request(struct sim *sim, int c, const struct sim_writer_op *op)
     (void)sim_submit(sim, op->node, &request);
 }
 
-// The order of one client's writes needs the newest peer protocol.
 static bool admits(struct sim *sim, int node)
 {
-    for (int n = 0; n < sim->node_count; n++)
-        if (sim->node[n].config.spoken < GR_SPOKEN_NEWEST)
-            return false;
     return sim_node_up(sim, node) && sim_clocks_know(sim, node) &&
            gr_node_config(sim->node[node].node)->service == GR_SERVICE_READY;
 }

@@ -42,6 +42,9 @@ void trio_skew(int node, int64_t ms); // its clock is so far ahead
 void trio_skip_claims(int node);    // it restarts, and its commands do not wait for delayed rivals
 void trio_share_host(int a, int b); // those nodes get the same host label
 void trio_lose(int node, const char *key); // its disk loses that record silently
+// All nodes use over half of memory_max, so repair stores each page when it arrives (page_changes-3).
+// The shortage must end before a node stops.
+void trio_short_of_memory(bool is_short);
 // It restarts without the record of that key, or with all records if `key` is NULL. Its first scrub
 // is slow: a page takes TRIO_SCRUB_PAGE_MS.
 enum { TRIO_SCRUB_PAGE_MS = 100 };

@@ -196,3 +196,12 @@ struct gr_sum trio_sum(int node)
         sum = gr_sum_add(sum, gr_node_sum(trio_node(node), p));
     return sum;
 }
+
+void trio_short_of_memory(bool is_short)
+{
+    for (int n = A; n < TRIO; n++) {
+        struct gr_node *node = (struct gr_node *)trio_node(n);
+        size_t ballast = node->config.memory_max / 2 + 1;
+        node->memory = is_short ? node->memory + ballast : node->memory - ballast;
+    }
+}

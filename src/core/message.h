@@ -185,7 +185,7 @@ struct gr_message {
         struct gr_check check;
         struct gr_draw draw;
         struct gr_scope scope;
-        struct gr_listing listing;     // SCAN, if `bare`
+        struct gr_listing listing;     // SCAN
         struct gr_skipped skipped;     // PAGE, if `bare`
         const struct gr_key *key_list; // hash_count of them
     };

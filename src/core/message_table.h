@@ -36,7 +36,7 @@
     /* Read repair, not answered: key, record (filled, with values). The id of a witness is 0      \
        (absence-6). */                                                                             \
     X(REPAIR, 7, "repair", GR_SPOKEN_OLDEST, on_replica_request, repair, KEY)                      \
-    /* Asks for one page of a partition: partition, cursor, limit; listing if `bare`. */ \
+    /* Asks for one page of a partition: partition, cursor, limit, listing. */                    \
     X(SCAN, 8, "scan", GR_SPOKEN_OLDEST, gr_keys_on_message, scan, NONE)                           \
     /* status, unverified, context (the clock's fill), entry list, cursor (the page's end);        \
        skipped if `bare`. */ \
@@ -127,22 +127,22 @@
     X(CLAIMED, 45, "claimed", GR_SPOKEN_OLDEST, on_answer, claimed, STATUS)                        \
     /* A CLAIM that may be declined with GR_ERR_UNREACHABLE. Its hash_list has the ids of the      \
        rivals that the sender avoids. */                                                           \
-    X(BID, 46, "bid", GR_SPOKEN_HEALTH, gr_claim_on_message, bid, KEY)                             \
+    X(BID, 46, "bid", GR_SPOKEN_OLDEST, gr_claim_on_message, bid, KEY)                             \
     /* Measures the link and the store of the receiver: check, hash_list (the ids of members       \
        that have been late). `id` is the time of sending. */                                       \
-    X(CHECK, 47, "check", GR_SPOKEN_HEALTH, on_check, check, NONE)                                 \
+    X(CHECK, 47, "check", GR_SPOKEN_OLDEST, on_check, check, NONE)                                 \
     /* check. */                                                                                   \
-    X(CHECKED, 48, "checked", GR_SPOKEN_HEALTH, gr_health_on_message, checked, NONE)     \
+    X(CHECKED, 48, "checked", GR_SPOKEN_OLDEST, gr_health_on_message, checked, NONE)     \
     /* Asks for the receiver's clocks in the exchange `id`. */                                     \
-    X(TRIM, 49, "trim", GR_SPOKEN_STREAM, gr_trim_on_message, nothing, NONE)                       \
+    X(TRIM, 49, "trim", GR_SPOKEN_OLDEST, gr_trim_on_message, nothing, NONE)                       \
     /* partition, and two clocks: the sender's snapshot, and its present one. */                   \
-    X(SEEN, 50, "seen", GR_SPOKEN_STREAM, gr_trim_on_message, join, NONE)                          \
+    X(SEEN, 50, "seen", GR_SPOKEN_OLDEST, gr_trim_on_message, join, NONE)                          \
     /* Asks a voter of strict keys: partition, ballot. */                                          \
-    X(BALLOT, 51, "ballot", GR_SPOKEN_STRICT, gr_upkeep_on_ballot, ballot, NONE)                   \
+    X(BALLOT, 51, "ballot", GR_SPOKEN_OLDEST, gr_upkeep_on_ballot, ballot, NONE)                   \
     /* status, partition, vote. */                                                                 \
-    X(VOTE, 52, "vote", GR_SPOKEN_STRICT, gr_electors_on_vote, vote, STATUS)                       \
+    X(VOTE, 52, "vote", GR_SPOKEN_OLDEST, gr_electors_on_vote, vote, STATUS)                       \
     /* A FLOOR of a bucket with strict keys: hash (flush-5). */                                    \
-    X(FLOOR_IF, 53, "floor-if", GR_SPOKEN_STRICT, gr_flush_on_message, floor_if, NONE)
+    X(FLOOR_IF, 53, "floor-if", GR_SPOKEN_OLDEST, gr_flush_on_message, floor_if, NONE)
 // clang-format on
 
 #define GR_MESSAGE_TYPE(symbol, number, ...) GR_MSG_##symbol = (number),

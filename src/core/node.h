@@ -131,7 +131,7 @@ struct gr_word {
     uint64_t done; // nothing that was written by an actor numbered up to this is left to be said
     uint64_t has;  // its disk has all that the other owners of its partitions had of those up to
                    // this, when all were done
-    // Since peer protocol 8 (strict/closing.c).
+    // See strict/closing.c.
     uint64_t patterns; // the digest of those that it has saved; 0: there are none
     uint64_t cutoff;   // not 0: no actor above it that the member knows has written a closed key
     uint64_t risen;    // with a cutoff: its disk has this horizon in all partitions that it owns
@@ -281,7 +281,6 @@ struct gr_store_write {
     const struct gr_hint *hint;    // hints that are kept, or with hint_remove, are no longer
     uint32_t hint_count;
     bool hint_remove;
-    bool may_split;                       // its rows may use data format 6 (GR_SPOKEN_SPLIT)
     bool pending_remove;                  // that row and those before it are deleted
     const struct gr_pending_row *pending; // or NULL
     const struct gr_garbage *garbage;     // these rows are deleted; or NULL

@@ -10,14 +10,9 @@ enum {
     FLOOR_NS = GR_STORE_FLOOR_MS * 1000000
 };
 
-static bool is_judging(const struct gr_node *node)
-{
-    return node->config.spoken >= GR_SPOKEN_HEALTH && !node->config.skips_checks;
-}
-
 void gr_health_suspect(struct gr_node *node, uint16_t member)
 {
-    if (!is_judging(node))
+    if (node->config.skips_checks)
         return;
     node->peer[member].health.suspected_until = gr_instant_after(node->now, gr_span_ms(SUSPECT_MS));
     if (node->health.timer.place == 0)

@@ -1,6 +1,5 @@
 // Tests of sorted sets, lists and paged keys on three nodes. Keys are paged from five rows on.
 #include "core/data/pages.h"
-#include "core/data/spoken.h"
 #include "test/trio.h"
 
 enum { MEMBERS = 40 };
@@ -97,17 +96,9 @@ static void without(int node, const char *command, const char *reply)
     trio_expect(writer, command, reply);
 }
 
-// Before the switchover, repair stores each page when it arrives (page_changes-1).
-static void store_single_pages(void)
-{
-    for (int node = A; node < TRIO; node++)
-        trio_config(node)->spoken = GR_SPOKEN_OLDEST;
-}
-
 // pages-2, pages-3, pages-4. The two members are in the first and in the last page.
-static void repairs_pages(void)
+static void repair_two_pages(void)
 {
-    fill();
     without(C, "ZADD z 50 c19 51 a9", "2");
     without(C, "ZREM z m3", "1");
     uint64_t parts = trio_sent(GR_MSG_PART);
@@ -117,10 +108,18 @@ static void repairs_pages(void)
     trio_everywhere("ZRANGE z -2 -1", "[c19 a9]");
 }
 
+static void repairs_pages(void)
+{
+    fill();
+    repair_two_pages();
+}
+
 static void repairs_stored_pages(void)
 {
-    store_single_pages();
-    repairs_pages();
+    fill();
+    trio_short_of_memory(true);
+    repair_two_pages();
+    trio_short_of_memory(false);
 }
 
 static void repairs_other_layouts(void)
@@ -137,13 +136,13 @@ static void repairs_other_layouts(void)
 // pages-5. C gets one of two pages from A, and a read then repairs B from C.
 static void passes_on_half_a_write(void)
 {
-    store_single_pages();
     fill();
     use_pages(B, 1000);
     use_pages(C, 1000);
     trio_expect(A, "ZREM z m0", "1");
     trio_cut(A);
     trio_expect(A, "ZADD z 50 c19 51 a9", "2");
+    trio_short_of_memory(true);
     trio_delay(C, true);
     trio_link(A, C, true);
     for (int ms = 0; ms < 90000 && trio_stored(C, "z").folder->count < MEMBERS; ms += 10)
@@ -155,6 +154,7 @@ static void passes_on_half_a_write(void)
     trio_pass(1000);
     trio_check(trio_stored(B, "z").folder->count == MEMBERS, "B has one of the two members");
     expect_stored("z", MEMBERS + 1);
+    trio_short_of_memory(false);
 }
 
 // pages-3. While flushes delay its sweep, C reads its unpaged key whole for each part of a repair.

@@ -252,14 +252,14 @@ static void solo_is_repeated(void)
     trio_everywhere("ZCARD z", "0");
 }
 
-static struct gr_result decide_purge(const struct gr_section *step)
+static struct gr_result decide_purge(void)
 {
     struct gr_record stored = trio_stored(A, "s");
     struct gr_node *node = (struct gr_node *)trio_node(A);
     struct gr_key key = gr_key_make(gr_bytes_text("default"), gr_bytes_text("s"));
     stored = gr_record_fill(
         &node->scratch, &stored, gr_node_clock(node, gr_ring_partition(node->ring, key.slot)));
-    struct gr_request request = {.op = GR_OP_UPDATE, .verb = GR_VERB_PURGE, .scope.section = step};
+    struct gr_request request = {.op = GR_OP_UPDATE, .verb = GR_VERB_PURGE};
     struct gr_decision decision = {
         .request = &request, .seen = &stored, .now = node->wall, .dot = gr_draft_dot(1)};
     gr_decide(node, &decision);
@@ -271,12 +271,9 @@ static void purges_only_expired_keys(void)
 {
     trio_expect(A, "SADD s a b", "2");
     trio_expect(A, "PEXPIRE s 10", "1");
-    trio_check(!decide_purge(NULL).written, "a key that has not expired stays");
+    trio_check(!decide_purge().written, "a key that has not expired stays");
     trio_pass(20);
-    trio_check(decide_purge(NULL).written, "an expired key is cleared");
-    struct gr_section step = gr_section_all(GR_ORDER_ROWS);
-    struct gr_result result = decide_purge(&step);
-    trio_check(result.err == GR_ERR_PAGED && !result.written, "a step of protocol 6 is refused");
+    trio_check(decide_purge().written, "an expired key is cleared");
 }
 
 // ---- working copies ----------------------------------------------------------------------------

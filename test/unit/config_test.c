@@ -309,13 +309,13 @@ static void test_frames_left_behind(void **state)
 {
     (void)state;
     assert_int_equal(read_text("frame_version = 3\n"), GR_OK);
-    assert_int_equal(gr_config_number(&config, GR_SETTING_FRAME_VERSION), 7);
-    assert_non_null(strstr(config.raised, ":1: frame_version = 3 is treated as 7"));
+    assert_int_equal(gr_config_number(&config, GR_SETTING_FRAME_VERSION), 8);
+    assert_non_null(strstr(config.raised, ":1: frame_version = 3 is treated as 8"));
     assert_int_equal(read_text("cache = 1g\nframe_version = 6\n"), GR_OK);
-    assert_int_equal(gr_config_number(&config, GR_SETTING_FRAME_VERSION), 7);
-    assert_string_equal(gr_config_text(&config, GR_SETTING_FRAME_VERSION), "7");
+    assert_int_equal(gr_config_number(&config, GR_SETTING_FRAME_VERSION), 8);
+    assert_string_equal(gr_config_text(&config, GR_SETTING_FRAME_VERSION), "8");
     assert_non_null(strstr(config.raised, path));
-    assert_non_null(strstr(config.raised, ":2: frame_version = 6 is treated as 7"));
+    assert_non_null(strstr(config.raised, ":2: frame_version = 6 is treated as 8"));
     const char *const later[] = {"GRAMME_FRAME_VERSION=8", NULL};
     assert_int_equal(gr_config_read_environment(&config, words(later), why, sizeof(why)), GR_OK);
     assert_int_equal(gr_config_number(&config, GR_SETTING_FRAME_VERSION), 8);
@@ -325,7 +325,7 @@ static void test_frames_left_behind(void **state)
         assert_int_equal(
             gr_config_set(&config, "frame_version", never[i], "--frame-version", why, sizeof(why)),
             GR_ERR_INVALID);
-        expect_why("an integer from 7 to 8");
+        expect_why("an integer from 8 to 8");
     }
 }
 

@@ -161,13 +161,13 @@ static void test_inspected(void **state)
     }
 }
 
-// A directory begins with the format that the program before reads, and is raised once, for good.
+// A directory begins with the base format, and is raised once, for good.
 static void test_raised(void **state)
 {
     (void)state;
     struct gr_datadir datadir;
     assert_int_equal(open_as(&cluster, "n1", "rocksdb", &datadir), GR_OK);
-    assert_int_equal(datadir.format, GR_DATADIR_FORMAT_PREVIOUS);
+    assert_int_equal(datadir.format, GR_DATADIR_FORMAT_BASE);
     uint64_t id = datadir.store_id;
     for (int i = 0; i < 2; i++) { // the second time it changes nothing
         assert_int_equal(gr_datadir_raise(&datadir, GR_DATADIR_FORMAT, why, sizeof(why)), GR_OK);

@@ -92,8 +92,6 @@ static inline void add_run(
             origin[i] = (struct gr_origin){some_u64(random), {some_u64(random), some_u64(random)}};
         request->restore = (struct gr_restore){origin, 2, 1, some_flag(random), false};
     }
-    if (request->verb == GR_VERB_PURGE)
-        request->scope.section = some_section(random, arena, GR_ORDER_ROWS);
     if (request->verb != GR_VERB_INSERT && request->verb != GR_VERB_REMOVE)
         return;
     uint32_t count = 1 + (uint32_t)gr_random_below(random, 4);

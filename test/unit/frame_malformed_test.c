@@ -84,6 +84,7 @@ static void test_numbers_out_of_range(void **state)
     gr_writer_init(&body, 1 << 20);
     for (size_t i = 0; i < GR_COUNT(scan); i++) {
         begin(&body, scan[i].type);
+        gr_write_bytes(&body, gr_bytes("\xf9\xff\x7f\0\0\0", 6)); // an empty filter
         gr_write_varint(&body, scan[i].partition);
         gr_write_varint(&body, scan[i].cursor);
         gr_write_varint(&body, scan[i].limit);
@@ -427,7 +428,7 @@ static void test_types_of_later_programs(void **state)
         begin(&body, type);
         gr_write_bytes(&body, gr_bytes_text("whatever it has"));
         assert_int_equal(verdict(&body), GR_ERR_FORMAT);
-        body.data[0] = GR_FRAME_VERSION_MIN; // on this link it means nothing
+        body.data[0] = GR_FRAME_VERSION - 1; // on this link it means nothing
         assert_int_equal(verdict(&body), GR_ERR_MALFORMED);
     }
     gr_writer_deinit(&body);

@@ -22,8 +22,8 @@ static inline void add_entries(
 static inline void add_listing(
     struct gr_random *random, struct gr_arena *arena, struct gr_message *m)
 {
-    m->bare = gr_random_chance(random, 500);
-    if (m->bare && m->type == GR_MSG_SCAN) {
+    m->bare = m->type == GR_MSG_PAGE && gr_random_chance(random, 500);
+    if (m->type == GR_MSG_SCAN) {
         struct gr_key key = some_key(random, arena);
         m->listing = (struct gr_listing){key.bucket, key.key, gr_random_chance(random, 500)};
     } else if (m->bare) {

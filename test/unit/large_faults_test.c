@@ -1,5 +1,4 @@
 // Tests of faults and rare timing during operations on large keys, on three nodes with tiny pages and batches.
-#include "core/data/spoken.h"
 #include "store/store.h"
 #include "test/unit/large_keys.h"
 
@@ -158,23 +157,22 @@ static void restores_a_key_that_a_scrub_has_counted(void)
 }
 
 // offer_pages-3. B has merged all pages of a key, and the head is still on its way.
-// Before the switchover, it stores each page when it arrives.
 static void repair_up_to_the_head(int initiator)
 {
-    for (int node = A; node < TRIO; node++)
-        trio_config(node)->spoken = GR_SPOKEN_OLDEST;
     use_tiny_sizes(GR_WRITE_ELEMENTS);
     alone(A, "SADD z a b c d e f g", "7");
     alone(A, "SREM z g", "1"); // only the head has this dot
     trio_drop(GR_MSG_PROBE, true);
     trio_delay(B, true);
     trio_link(A, B, true);
+    trio_short_of_memory(true);
     trio_repair(initiator);
     struct gr_record stored = GR_RECORD_NOTHING;
     for (int ms = 0; ms < 10000 && gr_record_elements(&stored) < 6; ms += 10) {
         trio_pass(10);
         stored = trio_stored(B, "z");
     }
+    trio_short_of_memory(false);
     trio_check(gr_record_elements(&stored) == 6, "the pages arrive");
 }
 

@@ -2,7 +2,6 @@
 #include <string.h>
 
 #include "base/random.h"
-#include "core/data/spoken.h"
 #include "test/unit/large_keys.h"
 
 static void use_rows(void)
@@ -31,13 +30,6 @@ static void filters_rows(void)
 {
     use_rows();
     filters();
-}
-
-static void filters_before_the_switchover(void)
-{
-    for (int node = A; node < TRIO; node++)
-        trio_config(node)->spoken = GR_SPOKEN_OLDEST;
-    filters_rows();
 }
 
 // redis_scan-7.
@@ -156,7 +148,6 @@ int main(void)
     static const struct trio_story story[] = {
         {"replicas filter small keys", filters, 2, {0}},
         {"replicas filter keys with element rows", filters_rows, 2, {0}},
-        {"listings work before the switchover", filters_before_the_switchover, 2, {0}},
         {"a rare pattern ends its page", a_rare_pattern_ends_its_page, 2, {0}},
         {"two removals empty a set", two_removals_empty_a_set, 1, {GR_CANARY_SUMMARY_UNMERGED}},
         {"an addition survives a delete", an_addition_survives_a_delete, 1, {0}},

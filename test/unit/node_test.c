@@ -500,7 +500,7 @@ static void begin(struct world *world, uint64_t seed)
     config.run = RUN;
     config.seed = seed;
     config.ring = &world->ring;
-    config.spoken = GR_SPOKEN_NEWEST - seed % 2;
+    config.spoken = seed % 2 == 0 ? GR_SPOKEN_NEWEST : GR_SPOKEN_OLDEST;
     config.durability = (enum gr_durability)below(world, GR_DURABILITY_COUNT);
     config.failover_timeout = gr_span_ms(chance(world, 500) ? 250 : 10 + below(world, 40));
     config.calls_max = 1 + below(world, 60);

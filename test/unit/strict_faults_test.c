@@ -464,17 +464,6 @@ static void restarts_in_memory(void)
     trio_expect(B, "INCR k", "2");
 }
 
-// A node with an empty disk can know the patterns before it hears of the switchover.
-static void waits_for_the_switchover(void)
-{
-    begin();
-    trio_config(A)->spoken = GR_SPOKEN_STRICT - 1;
-    trio_restart(A);
-    trio_expect(B, "INCR k", "2");
-    trio_check(epochs(A) == 0, "that node does not coordinate");
-    trio_check(trio_ask(A, "FLUSHDB")[0] == '-', "it refuses a flush");
-}
-
 // The polls of the only owner do not ask B and C, which have promised many of its earlier epochs.
 static void overtakes_old_promises(void)
 {
@@ -639,7 +628,6 @@ int main(void)
         {"another term finishes a restart", finishes_an_interrupted_restart, 2,
             {GR_CANARY_STRICT_RESTART_FORGOTTEN}},
         {"a failed store restarts nothing", restarts_only_with_a_store, 2, {GR_CANARY_NONE}},
-        {"no ballot precedes the switchover", waits_for_the_switchover, 2, {GR_CANARY_NONE}},
         {"a new disk overtakes old promises", overtakes_old_promises, 1, {GR_CANARY_NONE}},
         {"a TTL without elements is purged", purges_a_lone_ttl, 1, {GR_CANARY_NONE}},
         {"stores in memory restart by themselves", restarts_in_memory, 2, {GR_CANARY_NONE}},

@@ -1,5 +1,4 @@
 // Tests of TTL updates that are sent without their values (sloppy_quorum-13), on three nodes.
-#include "core/data/spoken.h"
 #include "test/unit/large_keys.h"
 
 static void expect_stored(int node, const char *value)
@@ -68,15 +67,6 @@ static void a_cold_value_is_sent(void)
     trio_check(trio_reached(B, GR_PROBE_TOUCH_UNKNOWN) == 0, "the first write is complete");
 }
 
-static void values_are_sent_before_the_switchover(void)
-{
-    for (int node = A; node < TRIO; node++)
-        trio_config(node)->spoken = GR_SPOKEN_OLDEST;
-    restart_all();
-    touch_beside_a_replica_that_is_behind();
-    trio_check(trio_reached(B, GR_PROBE_TOUCH_UNKNOWN) == 0, "the first write is complete");
-}
-
 // get-11. C has no replica.
 static void describes_a_counter(void)
 {
@@ -101,7 +91,6 @@ int main(void)
         {"a cold value is sent", a_cold_value_is_sent, 2, {0}},
         {"a counter is described", describes_a_counter, 2, {0}},
         {"a paged key is replaced", a_paged_key_is_replaced, 2, {0}},
-        {"values are sent before the switchover", values_are_sent_before_the_switchover, 2, {0}},
     };
     return trio_tell(story, GR_COUNT(story));
 }

@@ -59,6 +59,5 @@ void gr_transaction_note_time(struct gr_node *node, int64_t time_us)
 
 int64_t gr_transaction_time(const struct gr_node *node)
 {
-    bool is_sent = node->config.spoken >= GR_SPOKEN_TIME && GR_RULE(node, TIME_UNCARRIED);
-    return is_sent ? gr_time_if_near(node->time_us, node->wall) : 0;
+    return GR_RULE(node, TIME_UNCARRIED) ? gr_time_if_near(node->time_us, node->wall) : 0;
 }

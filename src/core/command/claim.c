@@ -120,7 +120,7 @@ static void send_claims(struct gr_node *node, const struct gr_task *task)
             avoided[count++] = node->ring->member[claim->awaited[i]].id;
     for (uint8_t i = 0; i < claim->count; i++) {
         uint16_t rival = claim->awaited[i];
-        bool bids = node->config.spoken >= GR_SPOKEN_HEALTH && !task->command.insists;
+        bool bids = !task->command.insists;
         struct gr_message message = {.type = bids ? GR_MSG_BID : GR_MSG_CLAIM,
             .id = task->call.id,
             .key = task->command.request.key,

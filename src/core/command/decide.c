@@ -307,11 +307,9 @@ static enum gr_err increment(struct gr_node *node, struct gr_decision *d, gr_hyb
 
 // ---- expiry ----------------------------------------------------------------------------------
 
-// decide-8. A section marks one step of a deletion that a 0.4.0 node began before its switchover.
+// decide-8.
 static enum gr_err purge(struct gr_node *node, struct gr_decision *d, gr_hybrid time)
 {
-    if (d->request->scope.section != NULL)
-        return GR_ERR_PAGED;
     if (d->seen->folder == NULL || (!d->read.value.due && GR_RULE(node, PURGE_UNEXPIRED))) {
         d->result.merged = d->request->transaction.number != 0 ? d->seen : NULL; // update-3
         return GR_OK;

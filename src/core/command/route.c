@@ -276,8 +276,7 @@ static bool send_command(struct gr_node *node, struct route *route)
         !gr_unverified(node, gr_ring_partition(node->ring, message.key.slot)) &&
         gr_replica_glance(node, &message.key, &scope, true, &own))
         command->replica = &own; // route-6
-    if (command->kind == GR_COMMAND_RUN && node->config.spoken >= GR_SPOKEN_SENT &&
-        !command->linearizable)
+    if (command->kind == GR_COMMAND_RUN && !command->linearizable)
         command->request.sent = gr_node_hybrid(node, 0);
     route->gives_up_from = gr_abandoned_from(node, &command->request);
     bool sent = gr_node_send(node, route->target, &message);
@@ -447,8 +446,7 @@ void gr_route_on_result(
         else if ((result->err == GR_ERR_NOT_OWNER || result->err == GR_ERR_LOADING) &&
                  !needs_refusal(node, &route->command))
             route->command.refusal = GR_OK;
-        route->was_declined |=
-            result->err == GR_ERR_UNREACHABLE && node->config.spoken >= GR_SPOKEN_HEALTH;
+        route->was_declined |= result->err == GR_ERR_UNREACHABLE;
         if (is_too_slow(node, route, result) || is_stuck_at_demoted(node, route, result))
             extend(node, route);
         if (result->err == GR_ERR_STALLED || is_too_slow(node, route, result))

@@ -153,11 +153,6 @@ bool gr_strict_flush_start(struct gr_node *node, const struct gr_asker *asker,
     if (!gr_patterns_have(&node->patterns, GR_PATTERN_STRICT, bucket) ||
         !GR_RULE(node, STRICT_FLUSH_UNLISTED))
         return false;
-    if (node->config.spoken <
-        GR_SPOKEN_STRICT) { // An empty disk: it could not send its watermarks yet.
-        gr_asker_refuse(node, asker, GR_ERR_LOADING);
-        return true;
-    }
     struct flush *flush =
         gr_call_new(node, GR_CALL_STRICT_FLUSH, sizeof *flush, asker, node->config.write_timeout);
     flush->if_paged = if_paged;

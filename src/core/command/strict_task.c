@@ -228,8 +228,7 @@ static void on_elected(struct gr_node *node, struct gr_strict_wait *wait, enum g
 // This node may begin a new command.
 static enum gr_err check_node(const struct gr_node *node, const struct gr_command *command)
 {
-    if (node->config.service != GR_SERVICE_READY || node->wall.ms == 0 ||
-        node->config.spoken < GR_SPOKEN_STRICT)
+    if (node->config.service != GR_SERVICE_READY || node->wall.ms == 0)
         return GR_ERR_LOADING;
     if (gr_patterns_state(&node->patterns, &command->request.key) != GR_PATTERN_STRICT)
         return GR_ERR_NOT_COORDINATOR;

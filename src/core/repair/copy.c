@@ -145,7 +145,6 @@ static void bring(struct gr_node *node, const struct gr_exchange *x, struct gr_e
         gr_cache_forget(node, &copy->key); // the entry may say that the key is absent
         gr_leftover_await(node, p, &copy->record);
     }
-    write->may_split = node->config.spoken >= GR_SPOKEN_SPLIT;
     write->copy = copies;
     write->copy_count = count;
     write->count = p->count;
@@ -178,8 +177,7 @@ static void take_from_buffer(struct gr_node *node, struct gr_exchange *x)
 // copy-3.
 void gr_copy_stage(struct gr_node *node, struct gr_exchange *x)
 {
-    if (!x->stages && x->copies && !x->watch.overflow && node->config.spoken >= GR_SPOKEN_STREAM &&
-        GR_RULE(node, NEVER_STAGED)) {
+    if (!x->stages && x->copies && !x->watch.overflow && GR_RULE(node, NEVER_STAGED)) {
         x->stages = true;
         take_from_buffer(node, x);
     }

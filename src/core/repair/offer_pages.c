@@ -135,8 +135,7 @@ static void next_part(struct gr_node *node, struct gr_exchange *x, uint32_t inde
 static bool tries_whole(struct gr_node *node, struct gr_exchange *x, uint32_t index)
 {
     struct gr_offer_pages *item = x->item[index].pages;
-    if (item->verifies || item->has_tried_whole || node->config.spoken < GR_SPOKEN_STREAM ||
-        !GR_RULE(node, DELETE_BY_PAGES))
+    if (item->verifies || item->has_tried_whole || !GR_RULE(node, DELETE_BY_PAGES))
         return false;
     gr_assert(item->part < GR_PAGES && item->differing > FEW_PAGES);
     item->has_tried_whole = true;

@@ -58,8 +58,7 @@ static void show(struct gr_node *node, uint16_t peer, uint64_t call, const struc
         .key = *key,
         .bare = bare,
         .unverified = gr_unverified(node, partition),
-        .marked =
-            gr_node_may_have_missed(node, partition) && node->config.spoken >= GR_SPOKEN_MARKS,
+        .marked = gr_node_may_have_missed(node, partition),
         .bounded = bounded,
         .record = *filled};
     if (status == GR_OK && (scope->flags & GR_SCOPE_CLOCK)) {
@@ -125,7 +124,7 @@ static void on_written(struct gr_node *node, struct gr_keyop *op, const struct g
         return;
     show(
         node, op->peer, op->peer_call, &op->key, false, false, &GR_SCOPE_ALL, GR_OK, &missed, NULL);
-    if (node->config.spoken < GR_SPOKEN_REPORT || !GR_RULE(node, REPORT_ONCE))
+    if (!GR_RULE(node, REPORT_ONCE))
         return;
     node->memory -= op->arena.bytes;
     struct gr_record *report = gr_arena_new(&op->arena, struct gr_record);

@@ -660,7 +660,6 @@ struct gr_page {
     uint64_t call;
     uint16_t peer;
     bool before_purge; // A flush had not been purged when the page was requested.
-    bool has_listing;
     uint64_t peer_call;
 };
 

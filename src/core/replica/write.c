@@ -350,7 +350,6 @@ void gr_write_emit(struct gr_node *node, struct gr_keyop *op, const struct gr_re
         .record = gone ? NULL : &record,
         .before = stored,
         .anew = op->unreadable,
-        .may_split = node->config.spoken >= GR_SPOKEN_SPLIT,
         .switches = op->switches && gr_record_is_part(stored),
         .counter = gr_holder_counter(node, p),
         .count = p->count,

@@ -60,7 +60,6 @@ struct gr_keys {
     struct gr_need need;       // what `r` means for that list
     struct gr_instant enough;  // from then on, what there is will do
     bool disputed, pauses;     // keys-4
-    bool filters;              // keys-7: all holders can
     bool lists_expired;
     uint32_t retries;
     struct page page[GR_REPLICAS_MAX];
@@ -98,8 +97,8 @@ static void on_read(struct gr_node *node, const struct gr_page *read, const stru
         .id = read->peer_call,
         .status = event->status,
         .unverified = gr_unverified(node, read->partition),
-        .bare = read->has_listing,
-        .skipped = read->has_listing ? event->skipped : (struct gr_skipped){0},
+        .bare = true,
+        .skipped = event->skipped,
         .context = event->context,
         .entry = event->entry,
         .entry_count = event->entry_count,
@@ -123,12 +122,11 @@ static void read_page(struct gr_node *node, struct gr_page want, const struct gr
     want.on_read = on_read;
     want.partition = scan->partition;
     want.before_purge = node->partition[scan->partition].unswept;
-    want.has_listing = scan->bare;
     (void)gr_page_ask(node, &want,
         &(struct gr_effect){.partition = scan->partition,
             .cursor = scan->cursor,
             .limit = scan->limit,
-            .listing = scan->bare ? &scan->listing : NULL});
+            .listing = &scan->listing});
 }
 
 void gr_keys_on_message(struct gr_node *node, uint16_t peer, const struct gr_message *message)
@@ -385,7 +383,6 @@ static bool ask(struct gr_node *node, struct gr_keys *scan, uint8_t position)
         .partition = scan->partition,
         .cursor = scan->cursor,
         .limit = scan->limit,
-        .bare = scan->filters,
         .listing = scan->listing,
     };
     if (own)
@@ -556,7 +553,6 @@ void gr_keys_start(
     if (request->value.size <= GR_PATTERN_BYTES_MAX)
         listing.pattern = request->value;
     scan->listing = gr_listing_copy(&scan->call.arena, &listing);
-    scan->filters = node->config.spoken >= GR_SPOKEN_LISTING;
     scan->limit = GR_MIN(GR_MAX(request->limit, 1), LIMIT_MAX);
     scan->r = request->r;
     scan->type = request->scope.type;

@@ -76,8 +76,7 @@ static bool send_delta(struct gr_node *node, struct gr_put *put, uint16_t member
         .relay_list = relay,
         .relay_count = relay_count,
     };
-    message.bare = may_omit && omits_values(put) && of_list && member != node->config.self &&
-                   node->config.spoken >= GR_SPOKEN_TOUCH;
+    message.bare = may_omit && omits_values(put) && of_list && member != node->config.self;
     if (message.bare)
         message.record = gr_record_copy(&node->scratch, &put->delta, true);
     return gr_sloppy_give(node, put, member, &message);

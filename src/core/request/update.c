@@ -78,7 +78,7 @@ static void start_set(struct gr_node *node, const struct gr_asker *asker,
         write.shares = gr_change_remains(&node->scratch, read);
     }
     if (read == NULL && !gr_instant_reached(node->now, asker->waits_until) &&
-        node->config.spoken >= GR_SPOKEN_MARKS && GR_RULE(node, SET_UNREAD))
+        GR_RULE(node, SET_UNREAD))
         write.read_first = read_before_set;
     put(node, asker, request, &write);
 }

@@ -94,7 +94,7 @@ static bool look_at(struct gr_node *node, uint32_t partition)
 
 void gr_upkeep_timer(struct gr_node *node)
 {
-    bool has_more = !node->begun || node->config.spoken < GR_SPOKEN_STRICT;
+    bool has_more = !node->begun;
     if (!has_more) {
         for (uint32_t p = 0; p < node->ring->partitions; p++)
             has_more |= look_at(node, p);
@@ -162,7 +162,7 @@ void gr_upkeep_on_accept_loss(struct gr_node *node)
 {
     struct gr_ballot ballot = {.kind = GR_BALLOT_ACCEPT_LOSS};
     for (uint16_t m = 0; m < node->ring->member_count; m++)
-        if (m != node->config.self && node->config.spoken >= GR_SPOKEN_STRICT)
+        if (m != node->config.self)
             (void)gr_node_send(
                 node, m, &(struct gr_message){.type = GR_MSG_BALLOT, .ballot = &ballot});
     accept_loss(node);
@@ -170,8 +170,6 @@ void gr_upkeep_on_accept_loss(struct gr_node *node)
 
 void gr_upkeep_on_ballot(struct gr_node *node, uint16_t peer, const struct gr_message *message)
 {
-    if (node->config.spoken < GR_SPOKEN_STRICT) // An empty disk: it could not send its vote yet.
-        return;
     if (message->ballot->kind == GR_BALLOT_ACCEPT_LOSS)
         accept_loss(node);
     else if (message->partition < node->ring->partitions)

@@ -291,7 +291,7 @@ static struct identity identity_of(
 enum gr_err gr_datadir_open(const char *path, const struct gr_cluster *cluster, const char *name,
     const char *engine, struct gr_datadir *ret, char *ret_why, size_t why_size)
 {
-    struct identity wanted = identity_of(GR_DATADIR_FORMAT_PREVIOUS, cluster, name, engine);
+    struct identity wanted = identity_of(GR_DATADIR_FORMAT_BASE, cluster, name, engine);
     struct gr_datadir datadir = {.lock = -1};
     enum gr_err err = gr_file_make_dir(path, 0700, ret_why, why_size);
     if (err == GR_OK)

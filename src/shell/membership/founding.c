@@ -7,8 +7,7 @@
 //   founding-2  Every member computes the same bytes for ring 2, so concurrent commits do not conflict.
 //   founding-3  Data is never moved without an operator. Any other cluster keeps ring 1, and reports it as
 //       unplanned.
-//   founding-4  If every member speaks the newest protocol, ring 2 also groups the partitions by their owners,
-//       which keeps the slot map small. A member of 0.4.0 would not wait for that ring.
+//   founding-4  Ring 2 also groups the partitions by their owners, which keeps the slot map small.
 //   founding-5  The core learns what other members hold only after this decision. It would otherwise claim the
 //       partitions of ring 1, and each would need a transfer under ring 2.
 //
@@ -17,7 +16,6 @@
 #include <string.h>
 
 #include "shell/inside.h"
-#include "wire/peer/frame.h"
 #include "wire/peer/layout.h"
 
 enum age { NEW, UNKNOWN, OLD };
@@ -56,21 +54,10 @@ static bool commit(struct gr_server *server, struct gr_layout next)
     return fits;
 }
 
-// founding-4. A member without a link may still qualify.
-static bool may_group(const struct gr_server *server)
-{
-    for (uint16_t m = 0; m < server->roster.ring.member_count; m++) {
-        uint8_t version = gr_links_version(server, m);
-        if (!server->roster.ring.member[m].out && version != 0 && version < GR_FRAME_VERSION)
-            return false;
-    }
-    return gr_layout_is_scattered(&server->roster.layout);
-}
-
 static bool must_wait(struct gr_server *server)
 {
     const struct gr_ring *ring = &server->roster.ring;
-    bool groups = may_group(server);
+    bool groups = gr_layout_is_scattered(&server->roster.layout); // founding-4
     enum age oldest = server->roster.planned.version == 0 && !groups ? OLD : NEW;
     for (uint16_t m = 0; m < ring->member_count && oldest != OLD; m++) {
         enum age age = ring->member[m].out ? NEW : age_of(server, m);

@@ -409,9 +409,6 @@ static const char *stage_n(struct gr_server *server, const struct gr_stage_ask *
     gr_arena_clear(&plan->arena);
     if (behind(server) != NULL)
         return behind(server);
-    if ((ask->r != 0 || ask->w != 0) && gr_switch_spoken(server) < GR_SPOKEN_PLAN)
-        return "r and w cannot be staged until all members use peer protocol version 8. Finish "
-               "the rolling upgrade; `gramme status` lists the members that it waits for";
     if (!find_staged(server, &plan->arena, &staged))
         staged = gr_stage_begin(&plan->arena, now);
     uint8_t r = ask->r != 0 ? ask->r : staged.r, w = ask->w != 0 ? ask->w : staged.w;
@@ -469,7 +466,7 @@ static const char *stage(struct gr_server *server, const struct gr_stage_ask *as
                "directory before it joins again";
     struct gr_change change = {
         .op = ask->op, .card = &card, .weight = ask->weight, .site = ask->site, .rack = ask->rack};
-    if (place >= 0 && gr_switch_spoken(server) >= GR_SPOKEN_PLAN)
+    if (place >= 0)
         change.store = gr_roster_store(server, (uint16_t)place);
     struct gr_staged staged, next;
     if (!find_staged(server, &plan->arena, &staged))
@@ -614,13 +611,12 @@ static const char *set(struct gr_server *server, const struct gr_stage_ask *ask,
             gr_agreed_name(ask->key), gr_agreed_possible(ask->key).text);
         return why;
     }
-    bool overlaps = ask->key == GR_AGREED_WRITE_ORDER && ask->value == GR_WRITE_ORDER_OVERLAP;
-    uint8_t since = overlaps ? GR_SPOKEN_OVERLAP : gr_agreed_info(ask->key)->since;
+    uint8_t since = gr_agreed_info(ask->key)->since;
     if (gr_switch_spoken(server) < since) {
         snprintf(why, GR_PLAN_WHY_BYTES,
             "%s cannot be set until all members use peer protocol version %u. Finish "
             "the rolling upgrade; `gramme status` lists the members that it waits for",
-            overlaps ? "write_order = overlap" : gr_agreed_name(ask->key), since);
+            gr_agreed_name(ask->key), since);
         return why;
     }
     bool said = say_setting(server, ask->key, ask->value);

@@ -23,7 +23,6 @@
 #include "api/text.h"
 #include "shell/inside.h"
 #include "shell/membership/facts.h"
-#include "shell/membership/switch.h"
 #include "shell/os/log.h"
 
 enum { LOOK_MS = 20, RETRY_MS = 1000 };
@@ -262,13 +261,6 @@ static bool admits(void *host, enum gr_strict_ask ask, char *why)
     const struct gr_ring *ring = &server->roster.ring;
     const char *what =
         ask == GR_STRICT_ACCEPT_LOSS ? "accepting the loss" : "changing the strict property";
-    if (gr_switch_spoken(server) < GR_SPOKEN_STRICT) {
-        snprintf(why, GR_GUARD_WHY_BYTES,
-            "ERR strict keys cannot be used until all members use peer protocol version %d. Finish "
-            "the rolling upgrade; `gramme status` lists the members that it waits for",
-            GR_SPOKEN_STRICT);
-        return false;
-    }
     for (uint16_t m = 0; m < ring->member_count; m++) {
         const char *name = ring->member[m].name;
         if (ring->member[m].gone)

@@ -25,11 +25,12 @@
 //   switch-4  A node that cannot record the switchover has no links until it can.
 //   switch-5  The cluster does not wait for a member that owns no partitions and is marked as down,
 //       unless a staged plan includes it.
-//   switch-6  This release always uses the formats of the previous switchover. It therefore raises
-//       a directory of an older format before it writes to the store. Its HELLO excludes peer protocol
-//       version 6, which makes a 0.4.0 peer record that switchover before the first message.
+//   switch-6  A node always uses the formats of the oldest peer protocol version that it supports. It
+//       therefore raises an older directory before it writes to the store. Its HELLO excludes earlier
+//       versions, which makes a peer record the switchover to that version before the first message.
 //
 // The switchover is irreversible. Before it, any node can be downgraded to the previous release.
+// A release that supports only one version has no switchover: its nodes start as switched.
 #include "shell/membership/switch.h"
 
 #include <stdio.h>
@@ -136,12 +137,12 @@ void gr_switch_take(struct gr_server *server)
 static enum gr_err raise_older(struct gr_datadir *datadir, char *ret_why, size_t why_size)
 {
     int format = (int)datadir->format;
-    enum gr_err err = gr_datadir_raise(datadir, GR_DATADIR_FORMAT_PREVIOUS, ret_why, why_size);
+    enum gr_err err = gr_datadir_raise(datadir, GR_DATADIR_FORMAT_BASE, ret_why, why_size);
     if (err == GR_OK)
         gr_log(GR_LOG_WARN,
-            "the data directory was upgraded from format %d to %d: releases before 0.4.0 cannot open "
+            "the data directory was upgraded from format %d to %d: releases before 0.5.0 cannot open "
             "it, and members that run them are refused",
-            format, GR_DATADIR_FORMAT_PREVIOUS);
+            format, GR_DATADIR_FORMAT_BASE);
     return err;
 }
 
@@ -149,7 +150,7 @@ enum gr_err gr_switch_open(struct gr_server *server, char *ret_why, size_t why_s
 {
     if (gr_switch_is_due(server)) // it was heard, and the process ended
         return gr_datadir_raise(&server->datadir, GR_DATADIR_FORMAT, ret_why, why_size);
-    if (server->datadir.format < GR_DATADIR_FORMAT_PREVIOUS)
+    if (server->datadir.format < GR_DATADIR_FORMAT_BASE)
         return raise_older(&server->datadir, ret_why, why_size);
     if (!is_over(server) || can_speak(server))
         return GR_OK;

@@ -18,7 +18,6 @@
 // The last messages of an incarnation can be lost without a gap.
 //
 // Owns: server->links.broadcast, and the numbers of each link and peer.
-#include "shell/membership/switch.h"
 #include "shell/os/log.h"
 #include "shell/peer/link.h"
 
@@ -88,7 +87,7 @@ void gr_broadcast_greet(struct gr_server *server, uint16_t member)
 static bool send_relay(struct gr_server *server, uint16_t member, const struct gr_relayed *relay)
 {
     struct gr_conn *conn = conn_to(server, member);
-    if (conn == NULL || gr_conn_version(conn) < GR_SPOKEN_RELAY || !has_room(conn))
+    if (conn == NULL || !has_room(conn))
         return false;
     gr_frame_close(&conn->out, &conn->frame);
     size_t before = conn->out.size;
@@ -103,7 +102,6 @@ void gr_broadcast_ask_relays(struct gr_server *server, uint16_t member)
 {
     const struct gr_member *origin = &server->roster.ring.member[member];
     if (conn_to(server, member) != NULL || origin->gone ||
-        gr_switch_spoken(server) < GR_SPOKEN_RELAY ||
         gr_talks_status(server, member) == GR_STATUS_DOWN)
         return;
     for (uint16_t i = 1, asked = 0; i < server->links.count && asked < RELAYS_ASKED; i++) {

@@ -3,7 +3,6 @@
 // A heavy client at one node delays the clients of all others, because they share the replicas.
 //
 //   quiet-1  A linked peer has light connections unless its latest QUIET frame on that link denies it.
-//       That includes a release that sends no such frames.
 //
 // Owns: what each link has said and heard.
 #include "shell/peer/link.h"
@@ -12,15 +11,14 @@
 void gr_quiet_exchange(struct gr_server *server)
 {
     struct gr_scheduler *scheduler = &server->turn.scheduler;
-    bool is_quiet = !gr_scheduler_has_light(scheduler) && server->node != NULL &&
-                    gr_node_config(server->node)->spoken >= GR_SPOKEN_QUIET;
+    bool is_quiet = !gr_scheduler_has_light(scheduler) && server->node != NULL;
     scheduler->peers_are_quiet = true;
     for (uint16_t member = 1; member < server->links.count; member++) {
         if (gr_links_version(server, member) == 0)
             continue;
         struct gr_conn *conn = server->links.peer[member]->conn;
         scheduler->peers_are_quiet &= conn->heard_quiet; // quiet-1
-        if (conn->said_quiet == is_quiet || gr_conn_version(conn) < GR_SPOKEN_QUIET)
+        if (conn->said_quiet == is_quiet)
             continue;
         gr_frame_close(&conn->out, &conn->frame);
         gr_frame_quiet(&conn->out, gr_conn_version(conn), is_quiet);

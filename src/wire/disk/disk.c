@@ -425,7 +425,7 @@ static void write_record(struct gr_arena *arena, struct gr_writer *value,
         return;
     }
     if (w->record->count == 1 && w->record->sibling->value.size >= SPLIT_BYTES_MIN &&
-        w->may_split && sink->begin_string != NULL && is_one_string(w->record)) {
+        sink->begin_string != NULL && is_one_string(w->record)) {
         write_string(row_key, w, sink);
         return;
     }
@@ -433,8 +433,7 @@ static void write_record(struct gr_arena *arena, struct gr_writer *value,
     struct gr_folder summary;
     if (own.folder != NULL && own.folder->layout != GR_ROWS_INLINE) {
         summary = (struct gr_folder){.rest = gr_folder_census(&own),
-            .needs_expiry_row =
-                w->may_split && own.folder->count > 0 && own.folder->element[0].type == GR_TYPE_END,
+            .needs_expiry_row = own.folder->count > 0 && own.folder->element[0].type == GR_TYPE_END,
             .layout = own.folder->layout,
             .pages = own.folder->pages,
             .generation = own.folder->generation};
@@ -506,7 +505,6 @@ static void write_copies(struct gr_arena *arena, struct gr_writer *value,
         struct gr_store_write one = {.partition = w->partition,
             .key = w->copy[i].key,
             .record = record,
-            .may_split = w->may_split,
             .due_add = due,
             .due_add_count = due_count,
             .leftover = gr_folder_has_context(record)};

@@ -71,7 +71,7 @@ static void read_relay(struct gr_field_in *in, struct gr_message *m)
     m->relay_list = list;
 }
 
-// Since peer protocol 7. It stands where a record would begin, and no record begins so.
+// It stands where a record would begin, and no record begins so.
 enum { PIECE = (1 << 21) - 5 };
 
 void gr_frame_write_piece(
@@ -244,7 +244,7 @@ GR_FRAME_READ(repair)
 
 GR_FRAME_WRITE(scan)
 {
-    if (m->bare)
+    if (m->type == GR_MSG_SCAN)
         gr_frame_write_listing(out, &m->listing);
     gr_write_varint(out->writer, m->partition);
     gr_write_varint(out->writer, m->cursor);
@@ -253,7 +253,8 @@ GR_FRAME_WRITE(scan)
 
 GR_FRAME_READ(scan)
 {
-    m->bare = m->type == GR_MSG_SCAN && gr_frame_read_listing(in, &m->listing);
+    if (m->type == GR_MSG_SCAN)
+        gr_frame_read_listing(in, &m->listing);
     m->partition = (uint32_t)gr_field_read_varint(in, GR_PARTITIONS_MAX - 1);
     m->cursor = gr_field_read_varint(in, GR_CURSOR_END);
     m->limit = (uint32_t)gr_field_read_varint(in, UINT32_MAX);

@@ -7,12 +7,12 @@
 //
 // A cluster is upgraded node by node, so for a while its nodes are of two versions. A link speaks
 // the highest version that both sides know (wire/peer/handshake.h), and every frame of it is of that
-// version. Version 8 says all that 7 says. What it adds is used only when every member speaks 8
-// for good (gr_node_config.spoken).
+// version. A version says all that the one before it says. What it adds is used only when every
+// member speaks it for good (gr_node_config.spoken).
 //
-// A new version: GR_FRAME_VERSION goes up by one and GR_FRAME_VERSION_MIN with it; what only the
-// version below the old minimum needed goes, and the first byte of the frames in test/fuzz/corpus
-// goes up too; for each field that the new one adds, and each new status or type,
+// A new version: GR_FRAME_VERSION goes up by one. After its release GR_FRAME_VERSION_MIN follows; what
+// only the older version needed goes, and the first byte of the frames in test/fuzz/corpus
+// goes up too. For each field that the new one adds, and each new status or type,
 // docs/internals/peer-protocol.md says what becomes of it on the way to n - 1. What would
 // mean another thing without that field, or may not be lost, waits for gr_node_config.spoken; a
 // type that may be lost like any other need not, since a receiver drops one that he does not know,

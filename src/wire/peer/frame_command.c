@@ -27,7 +27,7 @@ enum {
     HAS_OTHERS = 1 << 2,
     ANYHOW = 1 << 3,
     COUNTED = 1 << 4,
-    BARE = 1 << 5,   // since peer protocol 7
+    BARE = 1 << 5,
     SHARES = 1 << 6, // likewise
     // RESULT
     EXISTED = 1 << 0,
@@ -37,15 +37,15 @@ enum {
     MORE = 1 << 4,
     DIFFER = 1 << 5,
     DEGRADED = 1 << 6,
-    HAS_TIME = 1 << 7, // since peer protocol 8
-    // Added to the kind of a COMMAND, since peer protocol 7
+    HAS_TIME = 1 << 7,
+    // Added to the kind of a COMMAND
     KIND_MASK = 3,
     KIND_DEGRADED = 1 << 2,
     KIND_ACCEPTS_FULL = 1 << 3,
     KIND_FAILS_OVER = 1 << 4,
-    KIND_HAS_TIME = 1 << 5, // since peer protocol 8
-    KIND_INSISTS = 1 << 6,  // likewise
-    KIND_STRICT = 1 << 7,   // likewise; a byte follows, with these flags:
+    KIND_HAS_TIME = 1 << 5,
+    KIND_INSISTS = 1 << 6, // likewise
+    KIND_STRICT = 1 << 7,  // likewise; a byte follows, with these flags:
     STRICT_PREFERRED = 1,
     STRICT_URGENT = 1 << 1,
     STRICT_PEEKS = 1 << 2,
@@ -180,9 +180,8 @@ static bool fits_verb(const struct gr_request *request)
     if (request->verb == GR_VERB_INSERT)
         return scope->count > 0 && values == kind->has_values &&
                (scope->section != NULL) == (scope->type == GR_TYPE_LIST);
-    if (request->verb == GR_VERB_POP || request->verb == GR_VERB_PURGE)
-        return scope->count == 0 && !values &&
-               gr_scope_selects(scope) == (request->verb == GR_VERB_POP);
+    if (request->verb == GR_VERB_POP)
+        return scope->count == 0 && !values && gr_scope_selects(scope);
     if (request->verb == GR_VERB_REMOVE)
         return scope->count > 0 && !values && scope->section == NULL;
     bool field = request->verb == GR_VERB_ADD && scope->count == 1 && kind->is_counted &&

@@ -29,7 +29,6 @@ void gr_frame_write_piece(
 struct gr_record gr_frame_read_piece(struct gr_field_in *in, struct gr_message *m);
 
 void gr_frame_write_listing(struct gr_field_out *out, const struct gr_listing *listing);
-// False: the SCAN has none.
-bool gr_frame_read_listing(struct gr_field_in *in, struct gr_listing *ret);
+void gr_frame_read_listing(struct gr_field_in *in, struct gr_listing *ret);
 
 #endif

@@ -5,7 +5,7 @@
 
 enum {
     ENTRY_BYTES_MIN = 7, // bucket, key: a length and a byte each; no siblings, no context
-    // Since peer protocol 8. It stands where a partition or a context would begin, and neither begins so.
+    // Precedes the filter of a SCAN, and the skipped keys of a PAGE. No context begins with it.
     LISTING = (1 << 21) - 7,
 };
 
@@ -32,14 +32,13 @@ void gr_frame_write_listing(struct gr_field_out *out, const struct gr_listing *l
     write_text(out, listing->pattern);
 }
 
-bool gr_frame_read_listing(struct gr_field_in *in, struct gr_listing *ret)
+void gr_frame_read_listing(struct gr_field_in *in, struct gr_listing *ret)
 {
     if (!read_mark(in))
-        return false;
+        gr_reader_fail(&in->reader);
     ret->summarizes = gr_field_read_u8(in, 1);
     ret->bucket = gr_read_bytes(&in->reader, gr_field_read_varint(in, GR_BUCKET_BYTES_MAX));
     ret->pattern = gr_read_bytes(&in->reader, gr_field_read_varint(in, GR_PATTERN_BYTES_MAX));
-    return true;
 }
 
 GR_FRAME_WRITE(page)

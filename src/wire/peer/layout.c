@@ -556,7 +556,7 @@ static bool is_staged(const struct gr_staged *staged)
            staged->what[0] != '\0' && staged->r <= staged->n && staged->w <= staged->n;
 }
 
-// R, W and the stores to remove follow the members only if one of them is set (GR_SPOKEN_PLAN).
+// R, W and the stores to remove follow the members only if one of them is set.
 enum { HAS_TAIL = 0x80 }; // in the byte of N
 
 static bool has_tail(const struct gr_staged *staged)
