@@ -40,7 +40,7 @@ static const struct gr_err_info table[GR_ERR_COUNT] = {
         "the operation needs a disk read and would block"},
     [GR_ERR_IO] = {GR_CLASS_OURS, "IO", GR_PREFIX_ERR, 500,
         "I/O error during a read, write or sync; see the node's log"},
-    [GR_ERR_NO_SPACE] = {GR_CLASS_OURS, "NO_SPACE", GR_PREFIX_ERR, 507,
+    [GR_ERR_NO_SPACE] = {GR_CLASS_OURS, "NO_SPACE", GR_PREFIX_OOM, 507,
         "the disk is full; free disk space to resume writes (reads are still served)"},
     [GR_ERR_CORRUPT] = {GR_CLASS_CORRUPTION, "CORRUPT", GR_PREFIX_ERR, 500,
         "data on disk is corrupt"},
@@ -65,13 +65,13 @@ static const struct gr_err_info table[GR_ERR_COUNT] = {
     [GR_ERR_OLD_MEMBER] = {GR_CLASS_CALLER, "OLD_MEMBER", GR_PREFIX_ERR, 409,
         "a member runs an older release that does not support this operation; upgrade it "
         "first"},
-    [GR_ERR_LIMIT_PAGED] = {GR_CLASS_CALLER, "LIMIT_PAGED", GR_PREFIX_ERR, 413,
+    [GR_ERR_LIMIT_PAGED] = {GR_CLASS_CALLER, "LIMIT_PAGED", GR_PREFIX_OOM, 413,
         "a hash, set or sorted set is limited to 1,200,000 elements and 256 MiB; split it across "
         "several keys"},
     [GR_ERR_LIMIT_SHORT_LIST] = {GR_CLASS_CALLER, "LIMIT_SHORT_LIST", GR_PREFIX_ERR, 413,
         "a list is limited to 10,000 elements and 8 MiB; trim it, or use a sorted set; the limit "
         "rises when all nodes run release 0.4.0"},
-    [GR_ERR_LIMIT_LIST] = {GR_CLASS_CALLER, "LIMIT_LIST", GR_PREFIX_ERR, 413,
+    [GR_ERR_LIMIT_LIST] = {GR_CLASS_CALLER, "LIMIT_LIST", GR_PREFIX_OOM, 413,
         "a list is limited to 120,000 elements and 32 MiB; trim it, or use a sorted set"},
     [GR_ERR_LIMIT_READ] = {GR_CLASS_CALLER, "LIMIT_READ", GR_PREFIX_ERR, 413,
         "the values of these fields exceed 64 MiB, or the free part of memory_max; request fewer "

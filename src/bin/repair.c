@@ -584,8 +584,9 @@ static const char *why_again(
     const struct watch *watch, enum gramme_outcome outcome, const struct gramme_reply *status)
 {
     const struct gramme *client = watch->asked->client;
+    const char *word = gramme_error_word(client);
     if (outcome != GRAMME_OK)
-        return gr_ask_is_permanent(client) || strcmp(gramme_error_word(client), "ERR") == 0
+        return gr_ask_is_permanent(client) || strcmp(word, "ERR") == 0 || strcmp(word, "OOM") == 0
                    ? NULL
                    : gramme_error(client);
     const struct gramme_reply *peers = gr_ask_field(status, "peers");

@@ -199,12 +199,6 @@ static void print_replicas(struct gr_writer *to, const struct gr_result *result,
         gr_redis_print(to, "%u of %s=%u replicas", result->acks, name, result->needed);
 }
 
-static bool reports_oom(const struct gr_redis *session, enum gr_err err)
-{
-    bool is_full = err == GR_ERR_NO_SPACE || err == GR_ERR_LIMIT_LIST || err == GR_ERR_LIMIT_PAGED;
-    return is_full && session->host.agreed(session->host.host, GR_AGREED_FULL_ERROR) != 0;
-}
-
 // What this node knows of the missing majority. A transaction's result names no key.
 static void print_majority(const struct gr_redis *session, struct gr_writer *to)
 {
@@ -283,5 +277,5 @@ enum gr_prefix gr_redis_result_text(
     }
     if (result->err == GR_ERR_STRICT_QUORUM)
         print_majority(session, to);
-    return reports_oom(session, result->err) ? GR_PREFIX_OOM : info->prefix;
+    return info->prefix;
 }

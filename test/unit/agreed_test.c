@@ -176,6 +176,7 @@ static void test_words(void **state)
         assert_true(strlen(gr_agreed_name((enum gr_agreed_key)key)) > 0);
         assert_non_null(strstr(gr_agreed_names().text, gr_agreed_name((enum gr_agreed_key)key)));
         assert_true(gr_agreed_fits(key, gr_agreed_info(key)->initial));
+        assert_int_equal(gr_agreed_info(key)->number, key + (key >= GR_AGREED_RETIRED));
         assert_in_range(gr_agreed_info(key)->since, GR_SPOKEN_OLDEST, GR_SPOKEN_NEWEST);
     }
 }

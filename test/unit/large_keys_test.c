@@ -389,7 +389,7 @@ static void limits_the_result(void)
     trio_expect(B, "MULTI", "OK");
     queue(B, "DEL source");
     push_large_value(B, '+');
-    trio_expect(B, "EXEC", "-ERR");
+    trio_expect(B, "EXEC", "-OOM");
     trio_expect(C, "GET source", "item");
     trio_expect(C, "LINDEX l 0", "new");
     trio_expect(C, "LLEN l", "33");
@@ -409,7 +409,7 @@ static void commits_nothing_before_an_excess(void)
 {
     trio_expect(A, "SET source item", "OK");
     queue_too_long_a_list();
-    trio_expect(A, "EXEC", "-ERR");
+    trio_expect(A, "EXEC", "-OOM");
     trio_expect(B, "EXISTS l", "0");
     trio_expect(B, "GET source", "item");
 }

@@ -84,7 +84,7 @@ static void test_refused(void **state)
     ask("GR.REPAIR RUN", "-BUSY too many repair requests are pending; try again\r\n");
     step((struct gr_event){.type = GR_EVENT_STORE, .status = GR_ERR_NO_SPACE});
     say("GR.REPAIR SCRUB\r\n");
-    expect_part("-ERR cannot repair while the store rejects writes: the disk is full");
+    expect_part("-OOM cannot repair while the store rejects writes: the disk is full");
     say("GR.REPAIR STATUS\r\n");
     expect_part("$5\r\nstore\r\n$8\r\nNO_SPACE\r\n");
     host.loading = true;

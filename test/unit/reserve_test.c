@@ -44,7 +44,7 @@ static void additions_are_refused(void)
     static const char *const commands[] = {"SET k v", "SET text w", "SETNX k v", "APPEND text w",
         "INCR number", "HSET k f v", "HINCRBY k f 1", "SADD k m", "RENAME text k", "COPY text k"};
     for (size_t i = 0; i < GR_COUNT(commands); i++)
-        trio_everywhere(commands[i], "-ERR");
+        trio_everywhere(commands[i], "-OOM");
     all_low(false);
     trio_mend();
     trio_everywhere("MGET text number k", "[v 1 nil]");
@@ -69,7 +69,7 @@ static void removals_work(void)
     trio_expect(C, "MULTI", "OK");
     trio_expect(C, "SET k v", "QUEUED");
     trio_expect(C, "SPOP s", "QUEUED");
-    trio_expect(C, "EXEC", "-ERR"); // transaction-6
+    trio_expect(C, "EXEC", "-OOM"); // transaction-6
     trio_expect(C, "MULTI", "OK");
     trio_expect(C, "SPOP s", "QUEUED");
     trio_expect(C, "EXEC", "[y]");
@@ -94,7 +94,7 @@ static void ttl_updates_work(void)
         trio_event(
             node, (struct gr_event){
                       .type = GR_EVENT_SPACE, .status = GR_ERR_NO_SPACE, .refuses_rewrites = true});
-    trio_everywhere("EXPIRE login 10", "-ERR");
+    trio_everywhere("EXPIRE login 10", "-OOM");
     trio_expect(B, "DEL login", "1");
 }
 
@@ -161,8 +161,8 @@ static void hints(void)
     trio_low_space(C, true);
     trio_expect(A, "SET other v", "-INCOMPLETE");
     trio_low_space(A, true);
-    trio_everywhere("SET third v", "-ERR");
-    trio_everywhere("HSET third f v", "-ERR");
+    trio_everywhere("SET third v", "-OOM");
+    trio_everywhere("HSET third f v", "-OOM");
     trio_expect(C, "DEL old", "1");
     all_low(false);
     trio_mend();

@@ -288,9 +288,9 @@ static void respects_the_disk_reserve(void)
     trio_expect(A, "SET a 2", "OK");
     trio_low_space(C, true);
     trio_expect(B, "GET a", "2");
-    trio_everywhere("SET a 3", "-ERR");
+    trio_everywhere("SET a 3", "-OOM");
     trio_low_space(B, true);
-    trio_everywhere("SET a 3", "-ERR");
+    trio_everywhere("SET a 3", "-OOM");
     trio_expect(C, "GETDEL a", "2");
     for (int node = A; node < TRIO; node++)
         trio_low_space(node, false);

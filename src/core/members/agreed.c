@@ -7,8 +7,9 @@
 #define OFF_OR(from, to) .least_useful = (from), .most = (to)
 #define WORDS(...)       ((const char *const[]){__VA_ARGS__})
 #define CHOICES(...)     .choices = WORDS(__VA_ARGS__), .most = GR_COUNT(WORDS(__VA_ARGS__)) - 1
-#define ROW(symbol, number, text, of_kind, allowed, by_default, version, summary)                  \
-    [number] = {.name = (text),                                                                    \
+#define ROW(symbol, stored_as, text, of_kind, allowed, by_default, version, summary)               \
+    [GR_AGREED_##symbol] = {.name = (text),                                                        \
+        .number = (stored_as),                                                                     \
         .kind = GR_AGREED_##of_kind,                                                               \
         .initial = (by_default),                                                                   \
         .since = (version),                                                                        \

@@ -9,8 +9,8 @@
 #include "core/members/agreed_table.h"
 #include "core/members/facts.h"
 
-#define GR_AGREED_KEY(symbol, number, ...) GR_AGREED_##symbol = (number),
-enum gr_agreed_key { GR_AGREED_TABLE(GR_AGREED_KEY) GR_AGREED_KEYS };
+#define GR_AGREED_KEY(symbol, ...) GR_AGREED_##symbol,
+enum gr_agreed_key { GR_AGREED_NONE, GR_AGREED_TABLE(GR_AGREED_KEY) GR_AGREED_KEYS };
 #undef GR_AGREED_KEY
 
 // A row of the table.
@@ -21,10 +21,11 @@ struct gr_agreed_info {
     uint32_t least_useful;      // an operator cannot set a value between 0 and this
     const char *const *choices; // of GR_AGREED_CHOICE
     uint32_t initial;
-    uint8_t since; // the first peer protocol version that has it
+    uint8_t number; // the key of its fact
+    uint8_t since;  // the first peer protocol version that has it
 };
 
-// GR_FACT_SETTING, key: one of these.
+// The value of a GR_FACT_SETTING.
 struct gr_agreed {
     uint32_t value; // as gr_agreed_fits
     struct gr_wall at;

@@ -26,9 +26,13 @@ enum gr_write_order { GR_WRITE_ORDER_KEY, GR_WRITE_ORDER_CONNECTION, GR_WRITE_OR
 enum { GR_SYNC_INTERVAL_MS_DEFAULT = 100, GR_SYNC_INTERVAL_MS_MAX = 1000 };
 enum { GR_DATABASES_DEFAULT = 16, GR_MAX_AGE_MS_MAX = 24 * 3600 * 1000 };
 
+// The number of `full_error`. Data and peers of 0.5.0 can have a value for it, which is ignored.
+enum { GR_AGREED_RETIRED = 16 };
+
 // X(symbol, number, name, kind, allowed values, default, first protocol version, summary)
 //
-// Numbers are stored and sent, so rows are only appended. The allowed values are RANGE(least, most),
+// Numbers are stored and sent, so they never change, and GR_AGREED_RETIRED is never used again. The
+// allowed values are RANGE(least, most),
 // OFF_OR(least, most) or CHOICES(words). The cluster file overrides the defaults of r, w, durability and
 // sync_interval. A setting cannot be changed until all members use its protocol version.
 #define GR_AGREED_TABLE(X)                                                                         \
@@ -61,8 +65,6 @@ enum { GR_DATABASES_DEFAULT = 16, GR_MAX_AGE_MS_MAX = 24 * 3600 * 1000 };
     X(PR, 14, "pr", OWNERS, RANGE(0, GR_REPLICAS_MAX), 0, GR_SPOKEN_OLDEST,                        \
         "Number of owners that must answer every read")                                            \
     X(HTTP_DIALECT, 15, "http_dialect", CHOICE, CHOICES("gramme", "riak"), 0, GR_SPOKEN_OLDEST,    \
-        "Whether the HTTP port imitates Riak more closely")                                        \
-    X(FULL_ERROR, 16, "full_error", CHOICE, CHOICES("err", "oom"), 0, GR_SPOKEN_OLDEST,            \
-        "Error prefix of a write to a full disk or collection")
+        "Whether the HTTP port imitates Riak more closely")
 
 #endif

@@ -32,7 +32,7 @@ void gr_roster_agreed(const struct gr_server *server, enum gr_agreed_key key, st
 {
     const struct gr_layout *layout = &server->roster.layout;
     const struct gr_known *known =
-        gr_facts_find(&server->talks.members.facts, GR_FACT_SETTING, key);
+        gr_facts_find(&server->talks.members.facts, GR_FACT_SETTING, gr_agreed_info(key)->number);
     *ret = (struct gr_agreed){.value = otherwise(&server->cluster, key)};
     if (known != NULL && gr_agreed_decode(key, gr_bytes(known->value, known->size), ret) == GR_OK)
         ret->version = known->version;
@@ -45,13 +45,17 @@ void gr_roster_agreed(const struct gr_server *server, enum gr_agreed_key key, st
 void gr_roster_learned_agreed(const struct gr_fact *fact)
 {
     struct gr_agreed agreed;
-    bool known = fact->key > 0 && fact->key < GR_AGREED_KEYS;
-    if (!known || gr_agreed_decode((enum gr_agreed_key)fact->key, fact->value, &agreed) != GR_OK)
+    if (fact->key == GR_AGREED_RETIRED)
+        return;
+    enum gr_agreed_key key = 1;
+    while (key < GR_AGREED_KEYS && gr_agreed_info(key)->number != fact->key)
+        key++;
+    bool known = key < GR_AGREED_KEYS;
+    if (!known || gr_agreed_decode(key, fact->value, &agreed) != GR_OK)
         gr_log(GR_LOG_ERROR,
             "cannot apply cluster-wide setting %llu%s%s, which other members use. Upgrade this "
             "node to the release that they run",
-            (unsigned long long)fact->key, known ? ": " : "",
-            known ? gr_agreed_name((enum gr_agreed_key)fact->key) : "");
+            (unsigned long long)fact->key, known ? ": " : "", known ? gr_agreed_name(key) : "");
 }
 
 static void say_changed(enum gr_agreed_key key, const struct gr_agreed *agreed)

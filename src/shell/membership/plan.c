@@ -529,7 +529,7 @@ static bool say_setting(struct gr_server *server, enum gr_agreed_key key, uint32
     struct gr_writer value;
     gr_writer_init(&value, GR_FACT_BYTES_MAX);
     gr_agreed_encode(&value, key, &agreed);
-    bool said = say(server, GR_FACT_SETTING, key, &value);
+    bool said = say(server, GR_FACT_SETTING, gr_agreed_info(key)->number, &value);
     gr_writer_deinit(&value);
     return said;
 }

@@ -24,10 +24,23 @@ def quorum_of_deletes(cluster: Cluster, node: int) -> object:
     return reply[reply.index(b"rw") + 1]
 
 
+def check_retired_setting(cases: Cases, cluster: Cluster, node: int, what: str) -> None:
+    """A member that still runs the release sets full_error. The later change shows that its metadata has arrived."""
+    for old in [each for each in cluster.nodes if cluster.program[each] != GRAMME][:1]:
+        for name, value in (("full_error", "oom"), ("siblings_max", "99"), ("siblings_max", "100")):
+            gramme("cluster", "set", name, value, "--at", cluster.at(old)).check_returncode()
+            if name != "full_error":
+                wait_until(lambda: re.search(rf"{name} +{value} ", gramme("cluster", "settings", "--at",
+                                                                          cluster.at(node)).stdout),
+                           WAIT_S, f"n{node} has {name} = {value}")
+        cases.ok("cannot apply" not in cluster.log(node), f"{what}: full_error of an older member is ignored")
+
+
 def check_settings(cases: Cases, cluster: Cluster, node: int, what: str) -> None:
     """No setting of the release waits for the switchover."""
     at = ("--at", cluster.at(node))
-    for name, *values in (("background_bandwidth", "1mb", "off"), ("pr", "1", "0"), ("full_error", "oom", "err"),
+    check_retired_setting(cases, cluster, node, what)
+    for name, *values in (("background_bandwidth", "1mb", "off"), ("pr", "1", "0"),
                           ("conditional", "available", "best-effort"), ("http_dialect", "riak", "gramme")):
         runs = [gramme("cluster", "set", name, value, *at) for value in values]
         cases.ok(all(done.returncode == 0 for done in runs), f"{what}: {name} is set and reset", runs)
