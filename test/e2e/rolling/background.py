@@ -33,7 +33,8 @@ def check_retired_setting(cases: Cases, cluster: Cluster, node: int, what: str) 
                 wait_until(lambda: re.search(rf"{name} +{value} ", gramme("cluster", "settings", "--at",
                                                                           cluster.at(node)).stdout),
                            WAIT_S, f"n{node} has {name} = {value}")
-        cases.ok("cannot apply" not in cluster.log(node), f"{what}: full_error of an older member is ignored")
+        cases.ok(not cluster.has_logged(node, "cannot apply", 0),
+                 f"{what}: full_error of an older member is ignored")
 
 
 def check_settings(cases: Cases, cluster: Cluster, node: int, what: str) -> None:
