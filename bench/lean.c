@@ -264,7 +264,7 @@ static bool ready(void *host)
 static uint32_t agreed(void *host, enum gr_agreed_key key)
 {
     (void)host;
-    return key == GR_AGREED_DATABASES ? GR_DATABASES_DEFAULT : 0;
+    return key == GR_AGREED_DATABASES ? 16 : 0;
 }
 
 static void timer(void *host, struct gr_redis *session, struct gr_span span)

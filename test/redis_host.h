@@ -90,7 +90,7 @@ static inline uint32_t host_agreed(void *host, enum gr_agreed_key key)
         return key == GR_AGREED_R ? 1 : 2;
     if (key == GR_AGREED_SYNC_INTERVAL || key == GR_AGREED_SIBLINGS_MAX)
         return 100;
-    return key == GR_AGREED_DATABASES ? GR_DATABASES_DEFAULT : 0;
+    return key == GR_AGREED_DATABASES ? 16 : 0;
 }
 
 static inline void host_submit(

@@ -18,7 +18,7 @@ static uint32_t agreed(void *host, enum gr_agreed_key key)
     (void)host;
     if (key == GR_AGREED_VALUE_MAX)
         return GR_VALUE_BYTES_MAX;
-    return key == GR_AGREED_DATABASES ? GR_DATABASES_DEFAULT : trio.agreed[key];
+    return key == GR_AGREED_DATABASES ? 16 : trio.agreed[key];
 }
 
 static void set_timer(void *host, struct gr_redis *session, struct gr_span span)

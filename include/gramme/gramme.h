@@ -106,20 +106,24 @@ GRAMME_API const char *gramme_error_word(const struct gramme *client);
 
 // ---- keys and values -----------------------------------------------------------------------
 
-// In place of a number of replicas: most of those at the site of the node that is asked, or most of
-// those at each site.
-enum gramme_quorum { GRAMME_LOCAL = 254, GRAMME_EACH = 255 };
+// In place of a number of replicas. Only r and w accept the last two.
+enum gramme_quorum {
+    GRAMME_MAJORITY = 252, // most replicas; needs a node of release 0.6.0
+    GRAMME_ALL = 253,      // all replicas; likewise
+    GRAMME_LOCAL = 254,    // most replicas at the site of the node that is asked
+    GRAMME_EACH = 255,     // most replicas at each site
+};
 
 // Options of a read; zero means the cluster's default.
 struct gramme_read {
-    unsigned r;          // how many replicas must answer, GRAMME_LOCAL or GRAMME_EACH
+    unsigned r;          // how many replicas must answer, or an enum gramme_quorum
     unsigned pr;         // how many of them must be owners of the key
     unsigned timeout_ms; // how long the node tries
 };
 
 // Options of a write; zero means the cluster's default.
 struct gramme_write {
-    unsigned w;          // how many replicas must acknowledge, GRAMME_LOCAL or GRAMME_EACH
+    unsigned w;          // how many replicas must acknowledge, or an enum gramme_quorum
     unsigned pw;         // how many of them must be owners of the key
     unsigned dw;         // how many must have it on disk
     unsigned timeout_ms; // how long the node tries

@@ -40,14 +40,6 @@ enum gr_prop gr_prop_find(struct gr_bytes name)
     return prop;
 }
 
-const char *gr_prop_quorum_name(uint32_t quorum)
-{
-    static const char *const name[] = {"quorum", "all", "local", "each"};
-    return quorum >= GR_QUORUM_MAJORITY && quorum <= GR_QUORUM_EACH
-               ? name[quorum - GR_QUORUM_MAJORITY]
-               : NULL;
-}
-
 static bool fits(enum gr_prop prop, int64_t value, uint8_t n)
 {
     if (prop == GR_PROP_TTL)
@@ -59,20 +51,27 @@ static bool fits(enum gr_prop prop, int64_t value, uint8_t n)
            (value >= GR_QUORUM_MAJORITY && value <= (by_site ? GR_QUORUM_EACH : GR_QUORUM_ALL));
 }
 
+// A number of seconds, or a duration of whole seconds. -1: the text is neither.
+static int64_t read_ttl(struct gr_bytes text)
+{
+    static const struct gr_param duration = {GR_PARAM_RANGE(DURATION, 0, INT64_MAX)};
+    int64_t number = -1;
+    if (gr_decimal_read(text, &number))
+        return number;
+    return gr_param_parse_bytes(&duration, text, &number) && number % 1000 == 0 ? number / 1000
+                                                                                : -1;
+}
+
 // -1: the text is no value of that property.
 static int64_t read_value(enum gr_prop prop, struct gr_bytes text)
 {
+    static const struct gr_param quorum = {GR_PARAM_RANGE(QUORUM, 0, GR_REPLICAS_MAX)};
     int64_t number = -1;
     if (prop == GR_PROP_TTL)
-        return gr_decimal_read(text, &number) ? number : -1;
+        return read_ttl(text);
     if (prop > GR_PROP_DW)
         return gr_text_is(text, "true") ? 1 : gr_text_is(text, "false") ? 0 : -1;
-    for (uint32_t quorum = GR_QUORUM_MAJORITY; quorum <= GR_QUORUM_EACH; quorum++)
-        if (gr_text_is(text, gr_prop_quorum_name(quorum)))
-            return quorum;
-    if (gr_text_is(text, "one"))
-        return 1;
-    return gr_decimal_read(text, &number) && number <= GR_REPLICAS_MAX ? number : -1;
+    return gr_param_parse_bytes(&quorum, text, &number) ? number : -1;
 }
 
 const char *gr_prop_read(struct gr_props *props, enum gr_prop prop, struct gr_bytes text, uint8_t n)

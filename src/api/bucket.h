@@ -6,13 +6,11 @@
 #include "base/map.h"
 #include "core/members/facts.h"
 #include "core/request.h"
+#include "wire/param.h"
 
 enum {
     GR_BUCKETS_MAX = 1000, // that have ever had properties or been dropped
     GR_BUCKET_FACT_BYTES = 512,
-    // Beside numbers, GR_QUORUM_LOCAL and GR_QUORUM_EACH. They follow the replication factor.
-    GR_QUORUM_MAJORITY = 252,
-    GR_QUORUM_ALL = 253,
 };
 
 #define GR_BUCKETS_FULL                                                                            \
@@ -73,8 +71,6 @@ enum gr_prop gr_prop_find(struct gr_bytes name); // GR_PROP_COUNT: there is none
 // Returns NULL, or the allowed values in words; *props is untouched then.
 const char *gr_prop_read(
     struct gr_props *props, enum gr_prop prop, struct gr_bytes text, uint8_t n);
-// The name of a quorum that is not a number, or NULL.
-const char *gr_prop_quorum_name(uint32_t quorum);
 // A quorum as a request has it.
 uint8_t gr_prop_replicas(uint32_t quorum, uint8_t n);
 // `base`, with the properties that `over` sets.

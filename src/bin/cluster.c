@@ -167,17 +167,6 @@ int gr_verb_cluster_cancel(const struct gr_options *options, int argc, char **ar
 
 // ---- plan ------------------------------------------------------------------------------------
 
-// "12 MiB"; belongs to the table.
-static const char *bytes_text(struct gr_table *table, int64_t bytes)
-{
-    static const char *const unit[] = {"B", "KiB", "MiB", "GiB", "TiB"};
-    size_t u = 0;
-    double number = (double)bytes;
-    for (; number >= 1024 && u + 1 < GR_COUNT(unit); u++)
-        number /= 1024;
-    return gr_table_format(table, number < 10 && u > 0 ? "%.1f %s" : "%.0f %s", number, unit[u]);
-}
-
 static void print_parts(const struct gramme_reply *plan, const struct gramme_reply *members)
 {
     struct gr_table table;
@@ -203,7 +192,7 @@ static void print_parts(const struct gramme_reply *plan, const struct gramme_rep
         printf(": about %s keys, %s.\n"
                "Estimated time: %s, or up to %s under client load",
             gr_table_number(&table, keys->integer),
-            bytes_text(&table, gr_ask_number(plan, "bytes")),
+            gr_param_round_size(gr_ask_number(plan, "bytes")).text,
             gr_table_seconds(&table, gr_ask_number(plan, "seconds")),
             gr_table_seconds(&table, gr_ask_number(plan, "seconds-busy")));
     printf(".\n");

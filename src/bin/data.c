@@ -97,15 +97,12 @@ static void print_elements_json(
 // A collection, which gramme_get does not show: one line for each element.
 static int get_elements(struct gramme *client, const struct gr_options *options, const char *key)
 {
-    char r[16], pr[16];
-    snprintf(r, sizeof r, "%u", (unsigned)options->r);
-    snprintf(pr, sizeof pr, "%u", (unsigned)options->pr);
-    const char *quorum = (unsigned)options->r == GRAMME_LOCAL  ? "LOCAL"
-                         : (unsigned)options->r == GRAMME_EACH ? "EACH"
-                                                               : r;
+    static const struct gr_param quorum = {.type = GR_PARAM_QUORUM};
+    struct gr_param_text r = gr_param_format(&quorum, options->r),
+                         pr = gr_param_format(&quorum, options->pr);
     const struct gramme_reply *reply;
-    enum gramme_outcome outcome =
-        gr_ask(client, &reply, "GR.GET", key, "PR", pr, options->r == 0 ? NULL : "R", quorum, NULL);
+    enum gramme_outcome outcome = gr_ask(
+        client, &reply, "GR.GET", key, "PR", pr.text, options->r == 0 ? NULL : "R", r.text, NULL);
     if (outcome != GRAMME_OK)
         return gr_ask_failed(options, client, outcome);
     if (reply->count != 3)

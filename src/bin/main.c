@@ -119,20 +119,11 @@ int gr_verb_help(const struct gr_options *options, int argc, char **argv)
     return GR_EXIT_OK;
 }
 
-static bool asks_for_help(int argc, char **argv)
-{
-    for (int i = 0; i < argc && strcmp(argv[i], "--") != 0; i++) {
-        if (strcmp(argv[i], "--help") == 0 || strcmp(argv[i], "-h") == 0)
-            return true;
-    }
-    return false;
-}
-
 static int run_verb(const struct gr_verb *verb, int argc, char **argv)
 {
     struct gr_options options = {0};
     char why[512];
-    if (asks_for_help(argc, argv)) {
+    if (gr_options_has_help(argc, argv)) {
         print_page(verb);
         return GR_EXIT_OK;
     }
@@ -160,7 +151,7 @@ static int run(int argc, char **argv)
         printf("gramme %s\n", GRAMME_VERSION);
         return GR_EXIT_OK;
     }
-    if (strcmp(argv[0], "--help") == 0 || strcmp(argv[0], "-h") == 0)
+    if (gr_options_has_help(1, argv))
         return gr_verb_help(NULL, 0, NULL);
     int words = 0;
     const struct gr_verb *verb = gr_verb_find(argc, argv, &words);

@@ -8,6 +8,7 @@
 
 #include "api/json.h"
 #include "api/text.h"
+#include "wire/param.h"
 
 void gr_table_init(struct gr_table *table, int columns)
 {
@@ -71,14 +72,8 @@ const char *gr_table_number(struct gr_table *table, int64_t number)
 
 const char *gr_table_seconds(struct gr_table *table, int64_t seconds)
 {
-    long long s = (long long)seconds;
-    if (s >= 86400)
-        return gr_table_format(table, "%lldd %lldh", s / 86400, s % 86400 / 3600);
-    if (s >= 3600)
-        return gr_table_format(table, "%lldh %lldm", s / 3600, s % 3600 / 60);
-    if (s >= 60)
-        return gr_table_format(table, "%lldm %llds", s / 60, s % 60);
-    return gr_table_format(table, "%llds", s);
+    return gr_table_format(
+        table, "%s", gr_param_two_units(1000 * GR_MIN(seconds, INT64_MAX / 1000)).text);
 }
 
 const char *gr_table_backlog(

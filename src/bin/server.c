@@ -46,8 +46,6 @@ int gr_verb_config_show(const struct gr_options *options, int argc, char **argv)
     if (config.strange[0] != '\0')
         fprintf(stderr, "gramme: ignoring environment variables that are not settings: %s\n",
             config.strange);
-    if (config.raised[0] != '\0')
-        fprintf(stderr, "gramme: %s\n", config.raised);
     struct gr_table table;
     gr_table_init(&table, 4);
     gr_table_row(&table, (const char *const[]){"SETTING", "VALUE", "FROM", "WHAT IT IS"});

@@ -17,7 +17,7 @@
 #define WRITING                                                                                    \
     (KEYED | GR_TAKES(W) | GR_TAKES(PW) | GR_TAKES(DW) | GR_TAKES(CONTEXT) | GR_TAKES(BLIND))
 
-#define SETTING_HELP(symbol, number, name, kind, allowed, initial, since, summary)                 \
+#define SETTING_HELP(symbol, number, name, type, initial, since, summary)                          \
     "- `" name "`: " summary "\n"
 
 const struct gr_verb gr_verbs[] = {
@@ -520,9 +520,10 @@ const char gr_about_program[] =
     "that command.\n"
     "\n"
     "An option is written as `--name value` or `--name=value`. Arguments after `--`\n"
-    "are not treated as options. A DURATION is an integer with the unit `ms`, `s`,\n"
-    "`m`, `h` or `d`. NODE is the name of a node; the `gramme repair` commands also\n"
-    "accept HOST:PORT.";
+    "are not treated as options. Names cannot be abbreviated. Values have the same\n"
+    "syntax as settings. A DURATION is an integer with the unit `ms`, `s`, `m`, `h`\n"
+    "or `d`. NODE is the name of a node; the `gramme repair` commands also accept\n"
+    "HOST:PORT.";
 
 const char gr_about_credentials[] =
     "Commands that connect to a node read their defaults from the credentials file,\n"

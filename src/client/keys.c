@@ -2,6 +2,7 @@
 #include <string.h>
 
 #include "client/inside.h"
+#include "wire/param.h"
 
 // A key that cannot be in a reply's place says that the other end is no Gramme.
 static enum gramme_outcome strange(struct gramme *client, const char *command)
@@ -35,6 +36,7 @@ static bool is_text(const struct gr_reply *reply)
 struct option {
     const char *name;
     uint64_t number; // 0 = not given
+    bool is_quorum;
 };
 
 static size_t count_words(const struct option *options, size_t count)
@@ -51,11 +53,10 @@ static void add_options(struct gramme *client, const struct option *options, siz
         if (options[i].number == 0)
             continue;
         gr_client_text(client, options[i].name);
-        bool by_site = strlen(options[i].name) == 1; // R or W
-        if (by_site && options[i].number == GRAMME_LOCAL)
-            gr_client_text(client, "LOCAL");
-        else if (by_site && options[i].number == GRAMME_EACH)
-            gr_client_text(client, "EACH");
+        const char *word =
+            options[i].is_quorum ? gr_param_quorum_word((int64_t)options[i].number) : NULL;
+        if (word != NULL)
+            gr_client_text(client, word);
         else
             gr_client_number(client, options[i].number);
     }
@@ -67,7 +68,8 @@ enum gramme_outcome gramme_get(struct gramme *client, struct gramme_bytes key,
     const struct gramme_read *options, struct gramme_value *ret_value)
 {
     struct gramme_read how = options != NULL ? *options : (struct gramme_read){0};
-    struct option list[] = {{"R", how.r}, {"PR", how.pr}, {"TIMEOUT", how.timeout_ms}};
+    struct option list[] = {
+        {"R", how.r, true}, {"PR", how.pr, true}, {"TIMEOUT", how.timeout_ms, false}};
     gr_client_begin(client, 2 + count_words(list, GR_COUNT(list)));
     gr_client_text(client, "GR.GET");
     gr_client_word(client, gr_client_bytes(key));
@@ -104,8 +106,8 @@ static enum gramme_outcome write_key(struct gramme *client, struct gramme_bytes 
 {
     const char *command = value != NULL ? "GR.PUT" : "GR.DEL";
     struct gramme_write how = options != NULL ? *options : (struct gramme_write){0};
-    struct option list[] = {{"W", how.w}, {"PW", how.pw}, {"DW", how.dw},
-        {"PX", value != NULL ? how.ttl_ms : 0}, {"TIMEOUT", how.timeout_ms}};
+    struct option list[] = {{"W", how.w, true}, {"PW", how.pw, true}, {"DW", how.dw, true},
+        {"PX", value != NULL ? how.ttl_ms : 0, false}, {"TIMEOUT", how.timeout_ms, false}};
     gr_client_begin(client, 3 + (value != NULL) + count_words(list, GR_COUNT(list)));
     gr_client_text(client, command);
     gr_client_word(client, gr_client_bytes(key));

@@ -72,7 +72,6 @@ gr_core_sources = files(
     'health.c',
     'lifetime.c',
     'load.c',
-    'members/agreed.c',
     'members/detector.c',
     'members/facts.c',
     'members/gossip.c',

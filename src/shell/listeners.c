@@ -37,7 +37,7 @@ static bool is_set(const struct gr_server *server, enum gr_setting setting)
 
 static bool is_off(const struct gr_server *server, enum gr_setting setting)
 {
-    return strcasecmp(gr_config_text(server->config, setting), "off") == 0;
+    return gr_config_is(server->config, setting, "off");
 }
 
 static struct gr_address parse(const char *text)

@@ -13,6 +13,7 @@ gr_shell_sources = files(
     'config/cluster.c',
     'config/config.c',
     'config/datadir.c',
+    'config/flags.c',
     'lua/fiber.c',
     'lua/script.c',
     'lua/script_binary.c',

@@ -32,12 +32,10 @@ int gr_prepare_settings(struct gr_config *config)
             "ignoring environment variables that are not settings (a container service named "
             "gramme defines such variables): %s",
             config->strange);
-    if (config->raised[0] != '\0')
-        gr_log(GR_LOG_WARN, "%s", config->raised);
     for (size_t i = 0; i < GR_COUNT(needed); i++) {
         if (gr_config_text(config, needed[i])[0] != '\0')
             continue;
-        const struct gr_setting_info *info = gr_setting_info(needed[i]);
+        const struct gr_param *info = gr_setting_info(needed[i]);
         snprintf(
             why, sizeof why, "the required setting %s is missing: %s.", info->name, info->help);
         return gr_prepare_complain(GR_SERVER_USAGE, why);

@@ -17,9 +17,7 @@ enum { LIST_BYTES = 2048 };
 
 static bool differs(const struct gr_config *a, const struct gr_config *b, enum gr_setting setting)
 {
-    enum gr_config_kind kind = gr_setting_info(setting)->kind;
-    if (kind == GR_CONFIG_FLAG || kind == GR_CONFIG_COUNT || kind == GR_CONFIG_SIZE ||
-        kind == GR_CONFIG_SPAN)
+    if (gr_setting_info(setting)->type != GR_PARAM_TEXT)
         return a->value[setting].number != b->value[setting].number;
     return strcmp(a->value[setting].text, b->value[setting].text) != 0;
 }

@@ -34,6 +34,7 @@ gr_wire_sources = files(
     'field.c',
     'field_read.c',
     'mac.c',
+    'param.c',
     'resp.c',
     'resp_reply.c',
     'tls.c',

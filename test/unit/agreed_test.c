@@ -107,7 +107,12 @@ static const struct {
     {GR_AGREED_R, "8", -1, NULL},
     {GR_AGREED_R, "0", -1, NULL},
     {GR_AGREED_R, "254", -1, NULL}, // which is how LOCAL is written down, not said
-    {GR_AGREED_R, "02", -1, NULL},
+    {GR_AGREED_R, "02", 2, "2"},
+    {GR_AGREED_R, "One", 1, "1"},
+    {GR_AGREED_R, "ALL", GR_QUORUM_ALL, "all"},
+    {GR_AGREED_PW, "quorum", GR_QUORUM_MAJORITY, NULL},
+    {GR_AGREED_BACKGROUND_BANDWIDTH, "1 GiB", 1 << 30, "1gb"},
+    {GR_AGREED_BACKGROUND_BANDWIDTH, "1kb", -1, NULL},
     {GR_AGREED_R, "2x", -1, NULL},
     {GR_AGREED_R, "", -1, NULL},
     {GR_AGREED_W, "LOCAL", GR_QUORUM_LOCAL, "local"},
@@ -155,30 +160,40 @@ static const struct {
     {GR_AGREED_WRITE_ORDER, "refuse", -1, NULL},
 };
 
-// wire/agreed-2.
+// param-1.
 static void test_words(void **state)
 {
     (void)state;
     for (size_t i = 0; i < GR_COUNT(words); i++) {
-        uint32_t value = 123456;
-        bool read = gr_agreed_read(words[i].key, gr_bytes_text(words[i].text), &value);
+        const struct gr_param *param = gr_agreed_param(words[i].key);
+        int64_t value = 123456;
+        bool read = gr_param_parse_bytes(param, gr_bytes_text(words[i].text), &value);
         assert_int_equal(read, words[i].value >= 0);
         assert_int_equal(value, read ? words[i].value : 123456);
         if (!read)
             continue;
-        char shown[GR_AGREED_TEXT];
-        gr_agreed_print(words[i].key, value, shown);
-        assert_string_equal(shown, words[i].shown != NULL ? words[i].shown : words[i].text);
-        assert_true(gr_agreed_read(words[i].key, gr_bytes_text(shown), &value));
+        struct gr_param_text shown = gr_param_format(param, value);
+        assert_string_equal(shown.text, words[i].shown != NULL ? words[i].shown : words[i].text);
+        assert_true(gr_param_parse(param, shown.text, &value));
         assert_int_equal(value, words[i].value);
     }
-    for (int key = 1; key < GR_AGREED_KEYS; key++) {
-        assert_true(strlen(gr_agreed_name((enum gr_agreed_key)key)) > 0);
-        assert_non_null(strstr(gr_agreed_names().text, gr_agreed_name((enum gr_agreed_key)key)));
-        assert_true(gr_agreed_fits(key, gr_agreed_info(key)->initial));
-        assert_int_equal(gr_agreed_info(key)->number, key + (key >= GR_AGREED_RETIRED));
+}
+
+static void test_table(void **state)
+{
+    (void)state;
+    for (enum gr_agreed_key key = 1; key < GR_AGREED_KEYS; key++) {
+        assert_int_equal(gr_agreed_find(gr_bytes_text(gr_agreed_param(key)->name)), key);
+        assert_true(key <= GR_AGREED_W || gr_agreed_fits(key, gr_agreed_default(key)));
+        assert_int_equal(gr_agreed_info(key)->number, key + (key >= (int)GR_AGREED_RETIRED));
         assert_in_range(gr_agreed_info(key)->since, GR_SPOKEN_OLDEST, GR_SPOKEN_NEWEST);
     }
+    assert_int_equal(gr_agreed_default(GR_AGREED_VALUE_MAX), GR_VALUE_BYTES_MAX);
+    assert_int_equal(gr_agreed_default(GR_AGREED_SIBLINGS_MAX), GR_SIBLINGS_MAX);
+    // Peers know quorums only as numbers, `local` and `each`.
+    assert_false(gr_agreed_fits(GR_AGREED_W, GR_QUORUM_ALL));
+    assert_false(gr_agreed_fits(GR_AGREED_PW, GR_QUORUM_MAJORITY));
+    assert_true(gr_agreed_fits(GR_AGREED_BACKGROUND_BANDWIDTH, 1024));
 }
 
 // Error messages quote these texts.
@@ -186,25 +201,25 @@ static void test_allowed_values(void **state)
 {
     (void)state;
     static const char *const wanted[GR_AGREED_KEYS] = {
-        [GR_AGREED_R] = "1 to N, local or each",
+        [GR_AGREED_R] = "1 to N, local or each (or one, quorum, all)",
         [GR_AGREED_DURABILITY] = "commit, interval or buffered",
-        [GR_AGREED_SYNC_INTERVAL] = "a duration from 1ms to 1s",
-        [GR_AGREED_VALUE_MAX] = "a size from 1b to 8mb (b, kb, mb)",
+        [GR_AGREED_SYNC_INTERVAL] = "a duration from 1ms to 1s (units: ms, s, m, h, d)",
+        [GR_AGREED_VALUE_MAX] = "a size from 1b to 8mb (units: b, kb, mb, gb, tb)",
         [GR_AGREED_SIBLINGS_MAX] = "a number from 1 to 100",
         [GR_AGREED_CONDITIONAL] = "best-effort, refuse or available",
-        [GR_AGREED_PW] = "0 to N",
-        [GR_AGREED_MAX_AGE] = "off, or a duration from 1ms to 24h",
+        [GR_AGREED_PW] = "0 to N (or one, quorum, all)",
+        [GR_AGREED_MAX_AGE] = "off, or a duration from 1ms to 24h (units: ms, s, m, h, d)",
     };
     for (enum gr_agreed_key key = 1; key < GR_AGREED_KEYS; key++) {
-        struct gr_agreed_words allowed = gr_agreed_possible(key);
+        struct gr_param_text allowed = gr_param_allowed(gr_agreed_param(key));
         assert_true(allowed.text[0] != 0);
         if (wanted[key] != NULL)
             assert_string_equal(allowed.text, wanted[key]);
     }
-    assert_int_equal(gr_agreed_info(GR_AGREED_DURABILITY)->most, GR_DURABILITY_COUNT - 1);
+    const struct gr_param *durability = gr_agreed_param(GR_AGREED_DURABILITY);
+    assert_false(gr_param_fits(durability, GR_DURABILITY_COUNT));
     for (enum gr_durability mode = 0; mode < GR_DURABILITY_COUNT; mode++)
-        assert_string_equal(
-            gr_agreed_info(GR_AGREED_DURABILITY)->choices[mode], gr_durability_name(mode));
+        assert_string_equal(gr_param_format(durability, mode).text, gr_durability_name(mode));
 }
 
 static int nothing_is_left(void **state)
@@ -220,6 +235,7 @@ int main(void)
         cmocka_unit_test(test_old_bytes),
         cmocka_unit_test(test_malformed),
         cmocka_unit_test(test_words),
+        cmocka_unit_test(test_table),
         cmocka_unit_test(test_allowed_values),
     };
     return cmocka_run_group_tests_name("agreed", tests, NULL, nothing_is_left);

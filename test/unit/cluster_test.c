@@ -54,10 +54,10 @@ static void test_there_and_back(void **state)
     size_t blocks = gr_test_blocks();
     struct gr_cluster cluster, again;
     make(&cluster, 5);
-    assert_int_equal(cluster.durability, GR_DURABILITY_COMMIT);
-    assert_true(cluster.sync_interval.ns == gr_span_ms(100).ns);
-    cluster.durability = GR_DURABILITY_BUFFERED;
-    cluster.sync_interval = gr_span_ms(250);
+    assert_int_equal(cluster.setting[GR_AGREED_DURABILITY], GR_DURABILITY_COMMIT);
+    assert_int_equal(cluster.setting[GR_AGREED_SYNC_INTERVAL], 100);
+    cluster.setting[GR_AGREED_DURABILITY] = GR_DURABILITY_BUFFERED;
+    cluster.setting[GR_AGREED_SYNC_INTERVAL] = 250;
     assert_int_equal(gr_cluster_write(path, &cluster, why, sizeof(why)), GR_OK);
     struct stat about;
     assert_int_equal(stat(path, &about), 0);
@@ -65,10 +65,10 @@ static void test_there_and_back(void **state)
     assert_int_equal(gr_cluster_read(path, &again, why, sizeof(why)), GR_OK);
     assert_memory_equal(again.id, cluster.id, sizeof(again.id));
     assert_memory_equal(&again.secrets, &cluster.secrets, sizeof(again.secrets));
-    assert_int_equal(again.r, 2);
-    assert_int_equal(again.w, 2);
-    assert_int_equal(again.durability, GR_DURABILITY_BUFFERED);
-    assert_true(again.sync_interval.ns == gr_span_ms(250).ns);
+    assert_int_equal(again.setting[GR_AGREED_R], 2);
+    assert_int_equal(again.setting[GR_AGREED_W], 2);
+    assert_int_equal(again.setting[GR_AGREED_DURABILITY], GR_DURABILITY_BUFFERED);
+    assert_int_equal(again.setting[GR_AGREED_SYNC_INTERVAL], 250);
     assert_int_equal(again.n, 3);
     assert_int_equal(again.partitions, 64);
     assert_int_equal(again.member_count, 5);
@@ -139,6 +139,9 @@ static void test_refused(void **state)
         {"format = 1\n" ID SECRET "partitions = 16\nn = 8\n", ":5: n must be a number from 1 to 7"},
         {"format = 1\n" ID SECRET "partitions = 16\nn = 1\nr = 2\nw = 1\n" MEMBER,
             "r and w must not exceed the replication factor n"},
+        {HEAD "pw = 2\n" MEMBER, "pr and pw must not exceed the replication factor n"},
+        {HEAD "databases = 0\n" MEMBER, ":8: databases must be a number from 1 to 256"},
+        {HEAD "cache = 1gb\n" MEMBER, "Node settings belong in the node's file"},
         {HEAD "durability = always\n" MEMBER,
             ":8: durability must be commit, interval or buffered"},
         {HEAD "sync_interval = 100\n" MEMBER,
@@ -223,8 +226,29 @@ static void test_modes(void **state)
         struct gr_cluster cluster;
         write_text(good[i].text);
         assert_int_equal(gr_cluster_read(path, &cluster, why, sizeof(why)), GR_OK);
-        assert_int_equal(cluster.durability, good[i].durability);
-        assert_true(cluster.sync_interval.ns == gr_span_ms(good[i].ms).ns);
+        assert_int_equal(cluster.setting[GR_AGREED_DURABILITY], good[i].durability);
+        assert_int_equal(cluster.setting[GR_AGREED_SYNC_INTERVAL], good[i].ms);
+        gr_cluster_deinit(&cluster);
+    }
+}
+
+// The second pass reads the file as a node writes it, for example for a node that joins.
+static void test_every_setting(void **state)
+{
+    (void)state;
+    write_text(
+        "format = 1\n" ID SECRET "partitions = 16\nr = quorum\nw = ALL\nn = 3\n"
+        "durability = buffered\nsync_interval = 1 s\nvalue_max = 1MiB\nsiblings_max = 5\n"
+        "conditional = refuse\ndatabases = 4\nwrite_order = overlap\npw = one\nmax_age = 1d\n"
+        "reads = bounded\nbackground_bandwidth = 1g\npr = all\nhttp_dialect = riak\n" MEMBER
+        "member = n2 h h:1 h:2\nmember = n3 h h:3 h:4\n");
+    static const uint32_t wanted[GR_AGREED_KEYS] = {
+        0, 2, 3, 2, 1000, 1 << 20, 5, 1, 4, 2, 1, 86400000, 1, 1 << 30, 3, 1};
+    for (int pass = 0; pass < 2; pass++) {
+        struct gr_cluster cluster;
+        assert_int_equal(gr_cluster_read(path, &cluster, why, sizeof(why)), GR_OK);
+        assert_memory_equal(cluster.setting, wanted, sizeof wanted);
+        assert_int_equal(gr_cluster_write(path, &cluster, why, sizeof(why)), GR_OK);
         gr_cluster_deinit(&cluster);
     }
 }
@@ -259,6 +283,7 @@ int main(void)
         cmocka_unit_test_setup_teardown(test_refused, make_dir, remove_dir),
         cmocka_unit_test_setup_teardown(test_secrets, make_dir, remove_dir),
         cmocka_unit_test_setup_teardown(test_modes, make_dir, remove_dir),
+        cmocka_unit_test_setup_teardown(test_every_setting, make_dir, remove_dir),
         cmocka_unit_test_setup_teardown(test_newer_and_absent, make_dir, remove_dir),
         cmocka_unit_test_setup_teardown(test_write_refused, make_dir, remove_dir),
     };

@@ -89,7 +89,7 @@ static void test_defaults(void **state)
     assert_int_equal(gr_config_span(&config, GR_SETTING_WRITE_TIMEOUT).ns, 2000000000);
     assert_false(gr_config_flag(&config, GR_SETTING_INSECURE));
     for (int i = 0; i < GR_SETTING_COUNT; i++) {
-        const struct gr_setting_info *info = gr_setting_info((enum gr_setting)i);
+        const struct gr_param *info = gr_setting_info((enum gr_setting)i);
         assert_true(strlen(info->help) > 0);
         assert_true(info->least <= info->most);
     }
@@ -221,6 +221,14 @@ static void test_errors_name_the_line(void **state)
     assert_int_equal(read_text("cache = 64mb\nname = a\ncache = 32mb\n"), GR_ERR_INVALID);
     expect_why(":3: cache is already set in line 1");
 
+    assert_int_equal(read_text("name = a\nDurability = interval\n"), GR_ERR_INVALID);
+    expect_why(":2: durability is a cluster-wide setting; put it in the cluster file, or run "
+               "`gramme cluster set durability VALUE`");
+    assert_int_equal(read_text("n = 3\n"), GR_ERR_INVALID);
+    expect_why(":1: n is a cluster-wide setting");
+    assert_int_equal(read_text("partitions = 64\n"), GR_ERR_INVALID);
+    expect_why(":1: partitions belongs in the cluster file");
+
     assert_int_equal(read_text("name n1\n"), GR_ERR_INVALID);
     expect_why(":1: \"name n1\" is not a `key = value` line");
 
@@ -304,23 +312,16 @@ static void test_environment(void **state)
     expect_why("GRAMME_SITE: quotes");
 }
 
-// What a release took is taken still; who wrote it is told.
-static void test_frames_left_behind(void **state)
+static void test_retired_frame_version(void **state)
 {
     (void)state;
-    assert_int_equal(read_text("frame_version = 3\n"), GR_OK);
-    assert_int_equal(gr_config_number(&config, GR_SETTING_FRAME_VERSION), 8);
-    assert_non_null(strstr(config.raised, ":1: frame_version = 3 is treated as 8"));
-    assert_int_equal(read_text("cache = 1g\nframe_version = 6\n"), GR_OK);
-    assert_int_equal(gr_config_number(&config, GR_SETTING_FRAME_VERSION), 8);
-    assert_string_equal(gr_config_text(&config, GR_SETTING_FRAME_VERSION), "8");
-    assert_non_null(strstr(config.raised, path));
-    assert_non_null(strstr(config.raised, ":2: frame_version = 6 is treated as 8"));
-    const char *const later[] = {"GRAMME_FRAME_VERSION=8", NULL};
-    assert_int_equal(gr_config_read_environment(&config, words(later), why, sizeof(why)), GR_OK);
-    assert_int_equal(gr_config_number(&config, GR_SETTING_FRAME_VERSION), 8);
-    assert_string_equal(config.raised, "");
-    static const char *const never[] = {"2", "9", "-3", "3.5", "new"};
+    assert_int_equal(read_text("cache = 1g\nframe_version = 7\n"), GR_ERR_INVALID);
+    expect_why(":2: frame_version = 7 is no longer supported; complete the switchover on release "
+               "0.5.0, and remove the setting.");
+    assert_int_equal(read_text("frame_version = 3\n"), GR_ERR_INVALID);
+    expect_why("no longer supported");
+    assert_int_equal(read_text("frame_version = 8\n"), GR_OK);
+    static const char *const never[] = {"9", "-3", "3.5", "new"};
     for (size_t i = 0; i < GR_COUNT(never); i++) {
         assert_int_equal(
             gr_config_set(&config, "frame_version", never[i], "--frame-version", why, sizeof(why)),
@@ -414,7 +415,7 @@ int main(void)
         cmocka_unit_test(test_as_people_write),
         cmocka_unit_test(test_environment),
         cmocka_unit_test(test_strange_variables),
-        cmocka_unit_test(test_frames_left_behind),
+        cmocka_unit_test(test_retired_frame_version),
         cmocka_unit_test(test_flags),
         cmocka_unit_test(test_rising_order),
     };

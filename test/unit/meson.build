@@ -1,3 +1,10 @@
+# The program's options, and the page that describes the settings.
+options_dep = declare_dependency(
+    sources: files('../../src/bin/options.c'),
+    compile_args: '-DREFERENCE="@0@"'.format(meson.project_source_root() / 'docs/reference/configuration.md'),
+    dependencies: gr_shell_dep,
+)
+
 # One line per module: its name and what it links. The source is <module>_test.c, with one cmocka
 # group, because TAP allows one plan per program.
 unit_tests = [
@@ -69,6 +76,7 @@ unit_tests = [
     ['log', gr_shell_dep],
     ['facts_file', gr_shell_dep],
     ['config', gr_shell_dep],
+    ['param', options_dep],
     ['machine', gr_shell_dep],
     ['io_threads', gr_shell_dep],
     ['cluster', gr_shell_dep],

@@ -225,7 +225,8 @@ static void say_try(const struct gr_demo *demo, const struct gr_options *options
 static void say_hello(const struct gr_demo *demo, const struct gr_options *options)
 {
     gr_demo_say("A Gramme cluster of %d node%s is up. N=%d, R=%d, W=%d.", demo->count,
-        demo->count == 1 ? "" : "s", demo->cluster.n, demo->cluster.r, demo->cluster.w);
+        demo->count == 1 ? "" : "s", demo->cluster.n, demo->cluster.setting[GR_AGREED_R],
+        demo->cluster.setting[GR_AGREED_W]);
     for (int i = 0; i < demo->count; i++)
         gr_demo_say("    %-4s Redis clients at %s, process %d", demo->member[i].name,
             demo->member[i].resp, (int)demo->node[i].pid);

@@ -6,8 +6,8 @@
 #include <string.h>
 
 #include "bin/verb.h"
-#include "core/members/agreed.h"
 #include "shell/config/config.h"
+#include "wire/peer/agreed.h"
 
 enum { WORD_BYTES = 64, OFFERED_MAX = 128 };
 
@@ -99,47 +99,47 @@ static void offer_arguments(struct offers *offers, const struct gr_verb *verb)
         return;
     offer(offers, "n", "");
     for (enum gr_agreed_key key = 1; key < GR_AGREED_KEYS; key++)
-        offer(offers, gr_agreed_name(key), "");
+        offer(offers, gr_agreed_param(key)->name, "");
 }
 
-// Offers the flags of the node settings, or the values of `previous` if that is one of them.
-// Returns true in the second case.
-static bool offer_settings(struct offers *offers, const char *previous)
+// Offers the flag of a parameter, or its values if `previous` is that flag. Returns true in the
+// second case.
+static bool offer_flag(struct offers *offers, const struct gr_param *param, const char *previous)
 {
-    for (int i = 0; i < GR_SETTING_COUNT; i++) {
-        const struct gr_setting_info *info = gr_setting_info((enum gr_setting)i);
-        char flag[WORD_BYTES];
-        snprintf(flag, sizeof flag, "--%s", info->name);
-        for (char *at = flag; (at = strchr(at, '_')) != NULL;)
-            *at = '-';
-        if (offers->prefix[0] == '-') {
-            offer(offers, flag, info->help);
-        } else if (strcmp(flag, previous) == 0) {
-            offer_each(offers, info->choices);
-            return true;
-        }
+    char flag[WORD_BYTES], brief[] = {'-', param->letter, '\0'};
+    snprintf(flag, sizeof flag, "--%s", param->name);
+    for (char *at = flag; (at = strchr(at, '_')) != NULL;)
+        *at = '-';
+    if (offers->prefix[0] == '-') {
+        offer(offers, flag, param->help);
+        return false;
     }
-    if (offers->prefix[0] == '-')
-        offer(offers, "--config", "configuration file");
-    return false;
+    bool is_previous =
+        strcmp(flag, previous) == 0 || (param->letter != 0 && strcmp(brief, previous) == 0);
+    if (!is_previous || param->type == GR_PARAM_BOOLEAN)
+        return false;
+    if (param->type == GR_PARAM_CHOICE)
+        offer_each(offers, param->choices);
+    if (param->type == GR_PARAM_QUORUM)
+        offer_each(offers, "1 2 3 quorum all local each");
+    if (param->has_off)
+        offer(offers, "off", "");
+    return true;
 }
 
-// The same for the options of a command.
-static bool offer_options(struct offers *offers, uint64_t options, const char *previous)
+// The same for all node settings, or all options of a command.
+static bool offer_flags(struct offers *offers, const struct gr_verb *verb, const char *previous)
 {
-    for (int i = 0; i < GR_OPTION_COUNT; i++) {
-        struct gr_option_info info = gr_options_info((enum gr_option)i);
-        if ((options >> i & 1) == 0)
-            continue;
-        if (offers->prefix[0] == '-') {
-            offer(offers, info.name, info.help);
-        } else if (info.choices != NULL &&
-                   (strcmp(info.name, previous) == 0 || strcmp(info.brief, previous) == 0)) {
-            offer_each(offers, info.choices);
+    static const struct gr_param file = {.name = "config", .help = "configuration file"};
+    bool has_settings = strstr(verb->usage, "--KEY") != NULL;
+    for (int i = 0; has_settings && i < GR_SETTING_COUNT; i++)
+        if (offer_flag(offers, gr_setting_info((enum gr_setting)i), previous))
             return true;
-        }
-    }
-    return false;
+    for (int i = 0; i < GR_OPTION_COUNT; i++)
+        if ((verb->options >> i & 1) != 0 &&
+            offer_flag(offers, gr_options_param((enum gr_option)i), previous))
+            return true;
+    return has_settings && offer_flag(offers, &file, previous);
 }
 
 // argv[count] is the word that is being typed.
@@ -155,8 +155,7 @@ static void complete(int count, char **argv)
     if (verb == NULL)
         return;
     const char *previous = argv[count - 1];
-    if (strstr(verb->usage, "--KEY") != NULL ? offer_settings(&offers, previous)
-                                             : offer_options(&offers, verb->options, previous))
+    if (offer_flags(&offers, verb, previous))
         return;
     if (offers.prefix[0] == '-')
         offer(&offers, "--help", "Describe this command");

@@ -396,9 +396,9 @@ static void visit_settings(struct gr_redis *session, struct config_get *get)
     visit_setting(
         get, "slowlog-log-slower-than", session->host.shared->slow_us > 0 ? digits : "-1");
     for (enum gr_agreed_key key = GR_AGREED_CONDITIONAL; key < GR_AGREED_KEYS; key++) {
-        char value[GR_AGREED_TEXT];
-        gr_agreed_print(key, session->host.agreed(session->host.host, key), value);
-        visit_setting(get, gr_agreed_name(key), value);
+        const struct gr_param *param = gr_agreed_param(key);
+        uint32_t value = session->host.agreed(session->host.host, key);
+        visit_setting(get, param->name, gr_param_format(param, value).text);
     }
 }
 

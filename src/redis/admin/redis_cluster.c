@@ -17,6 +17,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "api/text.h"
 #include "redis/redis_inside.h"
 #include "wire/peer/agreed.h"
 
@@ -404,16 +405,14 @@ GR_REDIS_RUN(gr_cluster_settings)
     reply_n(&resp, view->now);
     for (int key = 1; key < GR_AGREED_KEYS; key++) {
         const struct gr_agreed *agreed = &view->agreed[key];
-        char value[GR_AGREED_TEXT];
-        gr_agreed_print((enum gr_agreed_key)key, agreed->value, value);
+        const struct gr_param *param = gr_agreed_param((enum gr_agreed_key)key);
         gr_resp_map(&resp, 6);
-        gr_resp_entry_text(&resp, "name", gr_agreed_name((enum gr_agreed_key)key));
-        gr_resp_entry_text(&resp, "value", value);
-        bool in_file = key <= GR_AGREED_SYNC_INTERVAL;
+        gr_resp_entry_text(&resp, "name", param->name);
+        gr_resp_entry_text(&resp, "value", gr_param_format(param, agreed->value).text);
         gr_resp_entry_text(&resp, "origin",
-            agreed->version > 0 ? "set"
-            : in_file           ? "cluster file"
-                                : "default");
+            agreed->version > 0  ? "set"
+            : agreed->is_in_file ? "cluster file"
+                                 : "default");
         gr_resp_entry_text(&resp, "by", agreed->by);
         gr_resp_entry_known(&resp, "at", agreed->version > 0, agreed->at.ms);
         gr_resp_entry_integer(&resp, "version", agreed->version);
@@ -424,32 +423,44 @@ GR_REDIS_RUN(gr_cluster_settings)
 static void set_n(struct gr_redis *session, struct gr_redis_command *cmd)
 {
     int64_t n = 0;
-    if (!gr_decimal_read(cmd->arg[3], &n) || n < 1 || n > GR_REPLICAS_MAX) {
+    if (!gr_param_parse_bytes(&gr_agreed_n, cmd->arg[3], &n)) {
         gr_redis_fail(
-            cmd, "ERR n (the replication factor) must be a number from 1 to %d", GR_REPLICAS_MAX);
+            cmd, "ERR n (the replication factor) must be %s", gr_param_allowed(&gr_agreed_n).text);
         return;
     }
     struct gr_stage_ask what = {.what = GR_STAGE_N, .value = (uint32_t)n};
+    const struct gr_param replicas = {GR_PARAM_RANGE(REPLICAS, 1, n)};
     for (uint32_t at = 4; at + 1 < cmd->arg_count; at += 2) {
         uint8_t *quorum = gr_redis_is(cmd->arg[at], "r")   ? &what.r
                           : gr_redis_is(cmd->arg[at], "w") ? &what.w
                                                            : NULL;
         int64_t number = 0;
-        if (quorum == NULL || *quorum != 0 || !gr_decimal_read(cmd->arg[at + 1], &number) ||
-            number < 1 || number > n) {
+        if (quorum == NULL || *quorum != 0 ||
+            !gr_param_parse_bytes(&replicas, cmd->arg[at + 1], &number)) {
             gr_redis_fail(cmd,
                 "ERR only r and w can be staged with n, each once, as a number from 1 to %d",
                 (int)n);
             return;
         }
-        *quorum = (uint8_t)number;
+        *quorum = (uint8_t)gr_param_replicas(number, (uint8_t)n);
     }
     ask(session, cmd, &what);
 }
 
+static void fail_unknown_setting(struct gr_redis_command *cmd)
+{
+    struct gr_writer names;
+    gr_writer_init(&names, 1024);
+    for (enum gr_agreed_key key = 1; key < GR_AGREED_KEYS; key++)
+        gr_text_print(
+            &names, "%s%s", key + 1 < GR_AGREED_KEYS ? ", " : " and ", gr_agreed_param(key)->name);
+    gr_redis_fail(cmd, "ERR unknown cluster setting; valid settings are n%.*s", (int)names.size,
+        (const char *)names.data);
+    gr_writer_deinit(&names);
+}
+
 GR_REDIS_RUN(gr_cluster_set)
 {
-    struct gr_stage_ask what = {.what = GR_STAGE_SET};
     bool is_n = gr_redis_is(cmd->arg[2], "n");
     if (is_n ? cmd->arg_count % 2 != 0 : cmd->arg_count != 4) {
         gr_redis_fail(cmd, "ERR wrong number of arguments for '%s' command", cmd->spec->name);
@@ -459,15 +470,19 @@ GR_REDIS_RUN(gr_cluster_set)
         set_n(session, cmd);
         return;
     }
-    for (int key = 1; key < GR_AGREED_KEYS; key++)
-        if (gr_redis_is(cmd->arg[2], gr_agreed_name((enum gr_agreed_key)key)))
-            what.key = (enum gr_agreed_key)key;
-    if (what.key == 0)
-        gr_redis_fail(
-            cmd, "ERR unknown cluster setting; valid settings are n, %s", gr_agreed_names().text);
-    else if (!gr_agreed_read(what.key, cmd->arg[3], &what.value))
-        gr_redis_fail(
-            cmd, "ERR %s must be %s", gr_agreed_name(what.key), gr_agreed_possible(what.key).text);
-    else
-        ask(session, cmd, &what);
+    enum gr_agreed_key key = gr_agreed_find(cmd->arg[2]);
+    if (key == GR_AGREED_NONE) {
+        fail_unknown_setting(cmd);
+        return;
+    }
+    const struct gr_param *param = gr_agreed_param(key);
+    int64_t value = 0;
+    if (!gr_param_parse_bytes(param, cmd->arg[3], &value)) {
+        gr_redis_fail(cmd, "ERR %s must be %s", param->name, gr_param_allowed(param).text);
+        return;
+    }
+    if (gr_agreed_is_quorum(key))
+        value = gr_param_replicas(value, session->host.ring(session->host.host)->n);
+    ask(session, cmd,
+        &(struct gr_stage_ask){.what = GR_STAGE_SET, .key = key, .value = (uint32_t)value});
 }

@@ -223,8 +223,8 @@ static void reply_bucket(void *host, struct gr_bytes name, const struct gr_props
         gr_resp_text(resp, gr_prop_name(prop));
         if (prop > GR_PROP_DW && prop != GR_PROP_TTL)
             gr_resp_text(resp, value != 0 ? "true" : "false");
-        else if (prop <= GR_PROP_DW && gr_prop_quorum_name(value) != NULL)
-            gr_resp_text(resp, gr_prop_quorum_name(value));
+        else if (prop <= GR_PROP_DW && gr_param_quorum_word(value) != NULL)
+            gr_resp_text(resp, gr_param_quorum_word(value));
         else
             gr_resp_bulk(resp, gr_bytes(digits, gr_decimal(value, digits)));
     }

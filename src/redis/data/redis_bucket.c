@@ -98,8 +98,8 @@ bool gr_redis_default_ttl(
 // A majority is shown by its name, which Riak's clients expect of a new bucket.
 static void reply_quorum(const struct gr_resp *resp, enum gr_prop prop, uint32_t quorum)
 {
-    if (gr_prop_quorum_name(quorum) != NULL)
-        gr_resp_entry_text(resp, gr_prop_name(prop), gr_prop_quorum_name(quorum));
+    if (gr_param_quorum_word(quorum) != NULL)
+        gr_resp_entry_text(resp, gr_prop_name(prop), gr_param_quorum_word(quorum));
     else
         gr_resp_entry_integer(resp, gr_prop_name(prop), quorum);
 }

@@ -44,17 +44,15 @@ static bool read_replicas(const struct gr_redis *session, struct gr_redis_comman
     bool by_site = word.size == 1;
     int64_t least = by_site ? 1 : 0;
     int64_t value;
-    if (by_site && (gr_redis_is(number, "local") || gr_redis_is(number, "each"))) {
-        *ret = gr_redis_is(number, "local") ? GR_QUORUM_LOCAL : GR_QUORUM_EACH;
-        return true;
-    }
-    if (!gr_decimal_read(number, &value) || value < least || value > ring->n) {
+    const struct gr_param param = {
+        .type = by_site ? GR_PARAM_QUORUM : GR_PARAM_REPLICAS, .least = least, .most = ring->n};
+    if (!gr_param_parse_bytes(&param, number, &value)) {
         gr_redis_fail(cmd, "ERR %.*s must be a replica count from %" PRId64 " to N=%u%s",
             (int)word.size, (const char *)word.data, least, ring->n,
             by_site ? ", LOCAL or EACH" : "");
         return false;
     }
-    *ret = (uint8_t)value;
+    *ret = (uint8_t)gr_param_replicas(value, ring->n);
     return true;
 }
 

@@ -1,7 +1,7 @@
 // The cluster file: who the members are and what they agree on; see cluster.h.
 //
-//   cluster-1  What is read is whole: every key once, every member well formed and distinct, R and
-//       W within N, N within the members. A file that is not so is refused with its line.
+//   cluster-1  What is read is whole: every key once, every member well formed and distinct, the
+//       quorums within N, N within the members. A file that is not so is refused with its line.
 #include "shell/config/cluster.h"
 
 #include <stdarg.h>
@@ -27,17 +27,22 @@ static void set_members(struct gr_cluster *cluster, const struct gr_card *member
         cluster->member[i].weight = GR_MAX(member[i].weight, 1);
 }
 
+static void set_defaults(struct gr_cluster *cluster)
+{
+    for (enum gr_agreed_key key = 1; key < GR_AGREED_KEYS; key++) {
+        cluster->setting[key] = gr_agreed_default(key);
+        cluster->has_setting[key] = key <= GR_AGREED_SYNC_INTERVAL;
+    }
+}
+
 void gr_cluster_make(struct gr_cluster *ret_cluster, uint32_t partitions, uint8_t n, uint8_t r,
     uint8_t w, const struct gr_card *member, uint16_t count)
 {
     gr_assert(gr_quorum_fits(r, n) && gr_quorum_fits(w, n));
-    *ret_cluster = (struct gr_cluster){
-        .partitions = partitions,
-        .n = n,
-        .r = r,
-        .w = w,
-        .sync_interval = gr_span_ms(GR_SYNC_INTERVAL_MS_DEFAULT),
-    };
+    *ret_cluster = (struct gr_cluster){.partitions = partitions, .n = n};
+    set_defaults(ret_cluster);
+    ret_cluster->setting[GR_AGREED_R] = r;
+    ret_cluster->setting[GR_AGREED_W] = w;
     gr_assert(
         getrandom(ret_cluster->id, sizeof(ret_cluster->id), 0) == (ssize_t)sizeof(ret_cluster->id));
     gr_assert(getrandom(ret_cluster->pepper, sizeof(ret_cluster->pepper), 0) ==
@@ -64,26 +69,46 @@ int gr_cluster_find(const struct gr_cluster *cluster, const char *name)
 
 // ---- reading ---------------------------------------------------------------------------------
 
-// Those from KEY_DURABILITY on may be missing.
-enum key {
-    KEY_FORMAT,
-    KEY_CLUSTER,
-    KEY_PARTITIONS,
-    KEY_N,
-    KEY_R,
-    KEY_W,
-    KEY_DURABILITY,
-    KEY_SYNC_INTERVAL,
-    KEY_COUNT
-};
-static const char *const key_names[KEY_COUNT] = {
-    "format", "cluster", "partitions", "n", "r", "w", "durability", "sync_interval"};
+// The keys that appear once: the cluster-wide settings, and then these.
+enum { KEY_FORMAT = GR_AGREED_KEYS, KEY_CLUSTER, KEY_PARTITIONS, KEY_N, KEYS };
+
+static const struct gr_param *param_of(int key)
+{
+    static const struct gr_param own[] = {
+        {.name = "format", GR_PARAM_RANGE(INTEGER, 1, UINT32_MAX)},
+        {.name = "cluster"},
+        {.name = "partitions", GR_PARAM_RANGE(INTEGER, 1, GR_PARTITIONS_MAX)},
+    };
+    if (key < KEY_FORMAT)
+        return gr_agreed_param((enum gr_agreed_key)key);
+    return key == KEY_N ? &gr_agreed_n : &own[key - KEY_FORMAT];
+}
+
+// KEYS if there is none with this name.
+static int find_key(const char *name)
+{
+    int key = 1;
+    while (key < KEYS && strcmp(param_of(key)->name, name) != 0)
+        key++;
+    return key;
+}
+
+static bool is_secret(const char *name)
+{
+    return strcmp(name, "secret") == 0 || strcmp(name, "pepper") == 0 ||
+           strncmp(name, "secret_", strlen("secret_")) == 0;
+}
+
+bool gr_cluster_has_key(const char *name)
+{
+    return find_key(name) < KEYS || is_secret(name) || strcmp(name, "member") == 0;
+}
 
 struct parser {
     const char *path;
     int line;
-    int line_of[KEY_COUNT]; // where each key stands, 0 = not yet
-    uint64_t number[KEY_COUNT];
+    int line_of[KEYS]; // where each key stands, 0 = not yet
+    int64_t number[KEYS];
     uint8_t id[GR_CLUSTER_ID_BYTES];
     struct gr_secrets secrets;
     uint8_t pepper[GR_CLUSTER_SECRET_BYTES];
@@ -194,63 +219,27 @@ static enum gr_err read_member(struct parser *parser, char *value)
     return GR_OK;
 }
 
-static enum gr_err read_number(
-    struct parser *parser, enum key key, const char *value, uint64_t least, uint64_t most)
+static enum gr_err read_value(struct parser *parser, int key, const char *value)
 {
-    if (!gr_text_parse_number(value, least, most, &parser->number[key]))
-        return fault(parser, "%s must be a number from %llu to %llu", key_names[key],
-            (unsigned long long)least, (unsigned long long)most);
-    return GR_OK;
-}
-
-// What is a setting of the whole cluster too is written as there.
-static enum gr_err read_agreed(
-    struct parser *parser, enum key key, enum gr_agreed_key agreed, const char *value)
-{
-    uint32_t number = 0;
-    if (!gr_agreed_read(agreed, gr_bytes_text(value), &number))
-        return fault(parser, "%s must be %s", key_names[key], gr_agreed_possible(agreed).text);
-    parser->number[key] = number;
-    return GR_OK;
-}
-
-static enum gr_err read_value(struct parser *parser, enum key key, const char *value)
-{
-    enum gr_err err = GR_OK;
-    switch (key) {
-    case KEY_FORMAT:
-        err = read_number(parser, key, value, 1, UINT32_MAX);
-        if (err == GR_OK && parser->number[key] > FORMAT) {
-            (void)fault(parser,
-                "format %s is newer than this release supports (%d); use the release that wrote "
-                "the file, or a newer one",
-                value, FORMAT);
-            err = GR_ERR_FORMAT;
-        }
-        return err;
-    case KEY_CLUSTER:
-        if (!gr_text_parse_hex(value, parser->id, sizeof(parser->id)))
-            return fault(parser, "cluster must be %d hexadecimal digits", 2 * GR_CLUSTER_ID_BYTES);
-        return GR_OK;
-    case KEY_PARTITIONS:
-        err = read_number(parser, key, value, 1, GR_PARTITIONS_MAX);
-        if (err == GR_OK && (parser->number[key] & (parser->number[key] - 1)) != 0)
-            return fault(parser, "partitions must be a power of two");
-        return err;
-    case KEY_N:
-        return read_number(parser, key, value, 1, GR_REPLICAS_MAX);
-    case KEY_R:
-        return read_agreed(parser, key, GR_AGREED_R, value);
-    case KEY_W:
-        return read_agreed(parser, key, GR_AGREED_W, value);
-    case KEY_DURABILITY:
-        return read_agreed(parser, key, GR_AGREED_DURABILITY, value);
-    case KEY_SYNC_INTERVAL:
-        return read_agreed(parser, key, GR_AGREED_SYNC_INTERVAL, value);
-    case KEY_COUNT:
-        break;
+    const struct gr_param *param = param_of(key);
+    int64_t *number = &parser->number[key];
+    if (parser->line_of[key] != 0)
+        return fault(parser, "%s is already set on line %d", param->name, parser->line_of[key]);
+    parser->line_of[key] = parser->line;
+    if (!gr_param_parse(param, value, number))
+        return fault(parser, "%s must be %s", param->name, gr_param_allowed(param).text);
+    if (key == KEY_CLUSTER && !gr_text_parse_hex(value, parser->id, sizeof(parser->id)))
+        return fault(parser, "cluster must be %d hexadecimal digits", 2 * GR_CLUSTER_ID_BYTES);
+    if (key == KEY_PARTITIONS && (*number & (*number - 1)) != 0)
+        return fault(parser, "partitions must be a power of two");
+    if (key == KEY_FORMAT && *number > FORMAT) {
+        (void)fault(parser,
+            "format %s is newer than this release supports (%d); use the release that wrote "
+            "the file, or a newer one",
+            value, FORMAT);
+        return GR_ERR_FORMAT;
     }
-    gr_unreachable("key of the cluster file");
+    return GR_OK;
 }
 
 static enum gr_err add_secret(struct parser *parser, const struct gr_secret *secret)
@@ -308,21 +297,28 @@ static enum gr_err read_line(struct parser *parser, const char *name, char *valu
 {
     if (strcmp(name, "member") == 0)
         return read_member(parser, value);
-    if (strcmp(name, "secret") == 0 || strcmp(name, "pepper") == 0 ||
-        strncmp(name, "secret_", strlen("secret_")) == 0)
+    if (is_secret(name))
         return read_secret(parser, name, value);
-    for (int key = 0; key < KEY_COUNT; key++) {
-        if (strcmp(name, key_names[key]) != 0)
-            continue;
-        if (parser->line_of[key] != 0)
-            return fault(parser, "%s is already set on line %d", name, parser->line_of[key]);
-        parser->line_of[key] = parser->line;
-        return read_value(parser, (enum key)key, value);
-    }
+    if (find_key(name) < KEYS)
+        return read_value(parser, find_key(name), value);
     return fault(parser,
         "unknown key \"%.60s\"; valid keys: format, cluster, secret, secret_N, pepper, partitions, n, r, w, "
-        "durability, sync_interval, member",
+        "member and the other cluster-wide settings. Node settings belong in the node's file",
         name);
+}
+
+// Also replaces `quorum` and `all` by numbers.
+static enum gr_err check_quorums(struct parser *parser, uint8_t n)
+{
+    for (enum gr_agreed_key key = 1; key < GR_AGREED_KEYS; key++) {
+        if (!gr_agreed_is_quorum(key))
+            continue;
+        int64_t replicas = parser->number[key] = gr_param_replicas(parser->number[key], n);
+        if (replicas > n && !gr_quorum_by_site((uint8_t)replicas))
+            return fault(parser, "%s must not exceed the replication factor n",
+                key <= GR_AGREED_W ? "r and w" : "pr and pw");
+    }
+    return GR_OK;
 }
 
 static enum gr_err read_lines(struct parser *parser, struct gr_lines *lines)
@@ -337,28 +333,24 @@ static enum gr_err read_lines(struct parser *parser, struct gr_lines *lines)
     if (err != GR_ERR_NOT_FOUND)
         return err;
     parser->line = 0;
-    for (int key = 0; key < KEY_DURABILITY; key++)
-        if (parser->line_of[key] == 0)
-            return fault(parser, "the line `%s = ...` is missing", key_names[key]);
+    static const int required[] = {
+        KEY_FORMAT, KEY_CLUSTER, KEY_PARTITIONS, KEY_N, GR_AGREED_R, GR_AGREED_W};
+    for (size_t i = 0; i < GR_COUNT(required); i++)
+        if (parser->line_of[required[i]] == 0)
+            return fault(parser, "the line `%s = ...` is missing", param_of(required[i])->name);
     err = check_secrets(parser);
     if (err != GR_OK)
         return err;
     if (parser->number[KEY_N] > parser->member_count)
         return fault(parser, "the replication factor n is %d, but the file lists only %d members",
             (int)parser->number[KEY_N], parser->member_count);
-    uint8_t n = (uint8_t)parser->number[KEY_N];
-    if (!gr_quorum_fits((uint8_t)parser->number[KEY_R], n) ||
-        !gr_quorum_fits((uint8_t)parser->number[KEY_W], n))
-        return fault(parser, "r and w must not exceed the replication factor n");
-    return GR_OK;
+    return check_quorums(parser, (uint8_t)parser->number[KEY_N]);
 }
 
 enum gr_err gr_cluster_read(
     const char *path, struct gr_cluster *ret_cluster, char *ret_why, size_t why_size)
 {
     struct parser parser = {.path = path, .ret_why = ret_why, .why_size = why_size};
-    parser.number[KEY_DURABILITY] = GR_DURABILITY_COMMIT;
-    parser.number[KEY_SYNC_INTERVAL] = GR_SYNC_INTERVAL_MS_DEFAULT;
     struct gr_lines lines;
     enum gr_err err = gr_lines_open(&lines, path, GR_CLUSTER_FILE_BYTES_MAX, ret_why, why_size);
     if (err != GR_OK)
@@ -370,11 +362,14 @@ enum gr_err gr_cluster_read(
         *ret_cluster = (struct gr_cluster){
             .partitions = (uint32_t)parser.number[KEY_PARTITIONS],
             .n = (uint8_t)parser.number[KEY_N],
-            .r = (uint8_t)parser.number[KEY_R],
-            .w = (uint8_t)parser.number[KEY_W],
-            .durability = (enum gr_durability)parser.number[KEY_DURABILITY],
-            .sync_interval = gr_span_ms((int64_t)parser.number[KEY_SYNC_INTERVAL]),
         };
+        set_defaults(ret_cluster);
+        for (enum gr_agreed_key key = 1; key < GR_AGREED_KEYS; key++) {
+            if (parser.line_of[key] == 0)
+                continue;
+            ret_cluster->setting[key] = (uint32_t)parser.number[key];
+            ret_cluster->has_setting[key] = true;
+        }
         memcpy(ret_cluster->id, parser.id, sizeof(parser.id));
         ret_cluster->secrets = parser.secrets;
         memcpy(ret_cluster->pepper, parser.pepper, sizeof(parser.pepper));
@@ -402,14 +397,6 @@ static void print(struct gr_writer *out, const char *format, ...)
     va_end(arguments);
     gr_assert(size >= 0 && (size_t)size < sizeof(line));
     gr_write_bytes(out, gr_bytes(line, (size_t)size));
-}
-
-static void print_quorum(struct gr_writer *out, const char *name, uint8_t asked)
-{
-    if (gr_quorum_by_site(asked))
-        print(out, "%s = %s\n", name, asked == GR_QUORUM_LOCAL ? "local" : "each");
-    else
-        print(out, "%s = %u\n", name, asked);
 }
 
 static void print_label(struct gr_writer *out, const char *name, const char *value)
@@ -443,10 +430,12 @@ void gr_cluster_print(struct gr_writer *out, const struct gr_cluster *cluster)
     print(out, "format = %d\ncluster = %s\n", FORMAT, id);
     print_secrets(out, cluster);
     print(out, "partitions = %u\nn = %u\n", cluster->partitions, cluster->n);
-    print_quorum(out, "r", cluster->r);
-    print_quorum(out, "w", cluster->w);
-    print(out, "durability = %s\nsync_interval = %lldms\n", gr_durability_name(cluster->durability),
-        (long long)(cluster->sync_interval.ns / 1000000));
+    for (enum gr_agreed_key key = 1; key < GR_AGREED_KEYS; key++) {
+        const struct gr_param *param = gr_agreed_param(key);
+        if (cluster->has_setting[key])
+            print(
+                out, "%s = %s\n", param->name, gr_param_format(param, cluster->setting[key]).text);
+    }
     print(out, "# member = name host peer-address redis-address\n");
     for (uint16_t i = 0; i < cluster->member_count; i++) {
         const struct gr_card *member = &cluster->member[i];

@@ -17,11 +17,8 @@
 // A later secret is a line `secret_N`, with N from 2 to 255. A file has one secret or two. When the
 // first secret is retired, its line is renamed to `pepper` (security/secrets.c).
 //
-// r and w may also be `local` or `each` (core/placement/site.c).
-//
-// The lines durability (commit, interval or buffered: when a replica acknowledges a write, see
-// core/data/ring.h) and sync_interval (how long a write of the last two may wait for its sync, 1ms
-// to 1s) may be missing, and are then as above.
+// Every other cluster-wide setting (core/members/agreed_table.h) can have a line too. Only r and w
+// are required.
 //
 // The members are those that found the cluster, and own equal parts of its first ring; who comes
 // later is not here (shell/membership/roster.c). A member is its name, its host (a key's replicas avoid
@@ -33,6 +30,7 @@
 
 #include "base/bytes.h"
 #include "base/error.h"
+#include "core/members/agreed.h"
 #include "core/placement/layout.h"
 #include "wire/secrets.h"
 
@@ -48,9 +46,9 @@ struct gr_cluster {
     struct gr_secrets secrets;
     uint8_t pepper[GR_CLUSTER_SECRET_BYTES]; // the first secret; it only salts password hashes
     uint32_t partitions;
-    uint8_t n, r, w; // r and w as in a request (core/data/ring.h): by site too
-    enum gr_durability durability;
-    struct gr_span sync_interval;
+    uint8_t n;
+    uint32_t setting[GR_AGREED_KEYS]; // the file's value, or the built-in default
+    bool has_setting[GR_AGREED_KEYS]; // always true for r, w, durability and sync_interval
     uint16_t member_count;
     struct gr_card *member;
 };
@@ -71,6 +69,8 @@ void gr_cluster_print(struct gr_writer *out, const struct gr_cluster *cluster);
 GR_MUST_USE enum gr_err gr_cluster_write(
     const char *path, const struct gr_cluster *cluster, char *ret_why, size_t why_size);
 
+// True if a cluster file can have a line with this key.
+bool gr_cluster_has_key(const char *name);
 // The member of that name, or -1.
 int gr_cluster_find(const struct gr_cluster *cluster, const char *name);
 

@@ -8,131 +8,50 @@
 #include "shell/config/config.h"
 
 #include <ctype.h>
-#include <errno.h>
 #include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
-#include <strings.h>
 
 #include "base/guess.h"
+#include "shell/config/cluster.h"
 #include "shell/config/datadir.h"
+#include "shell/config/flags.h"
 #include "shell/os/address.h"
 #include "shell/os/file.h"
 #include "shell/os/io_threads.h"
 #include "shell/os/lines.h"
 #include "shell/os/machine.h"
+#include "wire/peer/agreed.h"
 #include "wire/peer/frame.h"
 #include "wire/peer/join.h"
 
 enum {
     FILE_BYTES_MAX = 64 << 10,
     NAME_BYTES_MAX = 64,
-    FRAME_VERSION_RELEASED = 3, // the lowest frame_version that any release took
-    IO_THREAD_CORES_MIN = 4,    // with fewer cores, io_threads defaults to 0
-    HEADER_CACHE_SHARE = 8,     // of the memory, by default
-    RESERVE_MEMTABLES = 8, // the storage engine limits its memtables to an eighth of the reserve
+    IO_THREAD_CORES_MIN = 4, // with fewer cores, io_threads defaults to 0
+    HEADER_CACHE_SHARE = 8,  // of the memory, by default
+    RESERVE_MEMTABLES = 8,   // the storage engine limits its memtables to an eighth of the reserve
 };
 
-static const struct gr_setting_info settings[GR_SETTING_COUNT] = {
-#define X(symbol, name, kind, initial, least, most, choices, help)                                 \
-    {name, GR_CONFIG_##kind, initial, least, most, choices, help},
-    GR_SETTINGS(X)
-#undef X
-};
+// ---- the types of text -----------------------------------------------------------------------
 
-struct unit {
-    const char *name;
-    int64_t factor;
-};
-static const struct unit sizes[] = {{"tb", (int64_t)1 << 40}, {"gb", 1 << 30}, {"mb", 1 << 20},
-    {"kb", 1 << 10}, {"b", 1}, {NULL, 0}};
-static const struct unit spans[] = {
-    {"h", 3600000}, {"m", 60000}, {"s", 1000}, {"ms", 1}, {NULL, 0}};
-
-const struct gr_setting_info *gr_setting_info(enum gr_setting setting)
-{
-    gr_assert((unsigned)setting < GR_SETTING_COUNT);
-    return &settings[setting];
-}
-
-// ---- one value -------------------------------------------------------------------------------
-
-// "gb" may also be written "GB", "g" and "GiB".
-static bool is_unit(const char *name, const char *text, bool of_size)
-{
-    char binary[] = {name[0], 'i', 'b', '\0'}, letter[] = {name[0], '\0'};
-    return strcasecmp(name, text) == 0 ||
-           (of_size && name[1] != '\0' &&
-               (strcasecmp(letter, text) == 0 || strcasecmp(binary, text) == 0));
-}
-
-// The number that `text` begins with, times its unit; false if there is none, it is no unit of the
-// list (none is needed when the list is NULL), or it is too large.
-static bool parse_number(const char *text, const struct unit *units, int64_t *ret_number)
-{
-    if (!isdigit((unsigned char)text[0]))
-        return false;
-    errno = 0;
-    char *end = NULL;
-    long long number = strtoll(text, &end, 10);
-    if (errno != 0)
-        return false;
-    while (*end == ' ')
-        end++;
-    int64_t factor = units == NULL && *end == '\0' ? 1 : 0;
-    for (const struct unit *unit = units; unit != NULL && unit->name != NULL; unit++)
-        if (is_unit(unit->name, end, units == sizes))
-            factor = unit->factor;
-    int64_t product = 0;
-    if (factor == 0 || __builtin_mul_overflow((int64_t)number, factor, &product))
-        return false;
-    *ret_number = product;
-    return true;
-}
-
-void gr_config_format(int64_t number, enum gr_config_kind kind, char *ret, size_t size)
-{
-    const struct unit *unit = kind == GR_CONFIG_SIZE ? sizes : spans;
-    if (kind == GR_CONFIG_COUNT) {
-        snprintf(ret, size, "%lld", (long long)number);
-        return;
-    }
-    while (unit[1].name != NULL && (number == 0 || number % unit->factor != 0))
-        unit++;
-    snprintf(ret, size, "%lld%s", (long long)(number / unit->factor), unit->name);
-}
-
-static bool is_choice(const char *choices, const char *word)
-{
-    size_t size = strlen(word);
-    if (strchr(word, ' ') != NULL)
-        return false;
-    for (const char *at = choices; size > 0 && (at = strcasestr(at, word)) != NULL; at += size)
-        if ((at == choices || at[-1] == ' ') && (at[size] == ' ' || at[size] == '\0'))
-            return true;
-    return false;
-}
-
-static bool is_flag(const char *text, int64_t *ret_flag)
-{
-    static const char *const words[][2] = {
-        {"no", "yes"}, {"false", "true"}, {"off", "on"}, {"0", "1"}};
-    for (size_t i = 0; i < GR_COUNT(words); i++)
-        for (int flag = 0; flag < 2; flag++)
-            if (strcasecmp(words[i][flag], text) == 0) {
-                *ret_flag = flag;
-                return true;
-            }
-    return false;
-}
-
-static bool is_word(const char *text)
+static bool is_label(const char *text)
 {
     size_t size = strlen(text);
     for (size_t i = 0; i < size; i++)
         if (text[i] <= ' ' || text[i] > '~')
             return false;
     return size <= GR_NAME_BYTES_MAX;
+}
+
+static bool is_path(const char *text)
+{
+    return strlen(text) < GR_CONFIG_TEXT_MAX && text[0] != '~' && text[0] != '$';
+}
+
+static bool is_address(const char *text)
+{
+    struct gr_address address;
+    return gr_address_parse(text, &address);
 }
 
 bool gr_config_place(const char *list, uint32_t turn, char ret[GR_CONFIG_TEXT_MAX])
@@ -146,14 +65,13 @@ bool gr_config_place(const char *list, uint32_t turn, char ret[GR_CONFIG_TEXT_MA
     return true;
 }
 
-static bool are_places(const char *text)
+static bool is_join_list(const char *text)
 {
     char at[GR_CONFIG_TEXT_MAX];
-    struct gr_address address;
     bool all = strlen(text) < GR_CONFIG_TEXT_MAX;
     for (uint32_t i = 0; all && gr_config_place(text, i, at); i++)
-        all = gr_address_parse(at, &address);
-    return all;
+        all = is_address(at);
+    return all || gr_join_token_read(text, &(struct gr_join_token){0});
 }
 
 bool gr_config_is_host(const char *text)
@@ -166,7 +84,7 @@ bool gr_config_is_host(const char *text)
     return size > 0 && text[size] == 0 && !has_port;
 }
 
-static bool are_hosts(const char *text)
+static bool is_host_list(const char *text)
 {
     char host[GR_CONFIG_TEXT_MAX];
     bool all = strlen(text) <= GR_CONFIG_HOSTS_BYTES_MAX;
@@ -175,90 +93,39 @@ static bool are_hosts(const char *text)
     return all;
 }
 
-void gr_config_allowed(const struct gr_setting_info *info, char *ret, size_t size)
+// ---- the table -------------------------------------------------------------------------------
+
+_Static_assert(
+    GR_NAME_BYTES_MAX == 63 && GR_CONFIG_TEXT_MAX == 1024 && GR_CONFIG_HOSTS_BYTES_MAX == 700,
+    "the descriptions of the types name these limits");
+
+#define RANGE                     GR_PARAM_RANGE
+#define OFF_OR(type, least, most) RANGE(type, least, most), .has_off = true
+#define CHOICE(words)             GR_PARAM_CHOICES(words), .allowed = "one of: " words
+#define BOOLEAN                   .type = GR_PARAM_BOOLEAN
+#define TEXT(check, description)  .is_valid = (check), .allowed = description
+#define LABEL                     TEXT(is_label, "at most 63 printable ASCII characters, without spaces")
+#define PATH                                                                                       \
+    TEXT(is_path,                                                                                  \
+        "a path of at most 1023 bytes that does not start with ~ or $ (they are not expanded)")
+#define ADDRESS        TEXT(is_address, "an address such as 127.0.0.1:7379 or [::1]:7379")
+#define ADDRESS_OR_OFF ADDRESS ", or off", .has_off = true
+#define JOIN_LIST                                                                                  \
+    TEXT(is_join_list, "a complete join token, or comma-separated addresses such as 127.0.0.1:7390")
+#define HOST_LIST                                                                                  \
+    TEXT(is_host_list,                                                                             \
+        "comma-separated host names or IP addresses without ports, at most 700 bytes")
+#define ROW(symbol, text, type, by_default, summary)                                               \
+    {.name = (text), .initial = (by_default), .help = (summary), type},
+static const struct gr_param settings[GR_SETTING_COUNT] = {GR_SETTINGS(ROW)};
+
+const struct gr_param *gr_setting_info(enum gr_setting setting)
 {
-    char least[32], most[32];
-    gr_config_format(info->least, info->kind, least, sizeof(least));
-    gr_config_format(info->most, info->kind, most, sizeof(most));
-    switch (info->kind) {
-    case GR_CONFIG_FLAG:
-        snprintf(ret, size, "yes or no");
-        break;
-    case GR_CONFIG_CHOICE:
-        snprintf(ret, size, "one of: %s", info->choices);
-        break;
-    case GR_CONFIG_COUNT:
-        snprintf(ret, size, "an integer from %s to %s", least, most);
-        break;
-    case GR_CONFIG_SIZE:
-        snprintf(ret, size, "a size from %s to %s (units: b, kb, mb, gb, tb)", least, most);
-        break;
-    case GR_CONFIG_SPAN:
-        snprintf(ret, size, "a duration from %s to %s (units: ms, s, m, h)", least, most);
-        break;
-    case GR_CONFIG_LISTEN:
-        snprintf(ret, size, "an address such as 127.0.0.1:7379 or [::1]:7379%s%s",
-            info->choices[0] != 0 ? ", or " : "", info->choices);
-        break;
-    case GR_CONFIG_PLACES:
-        snprintf(ret, size,
-            "a complete join token, or comma-separated addresses such as 127.0.0.1:7390");
-        break;
-    case GR_CONFIG_HOSTS:
-        snprintf(ret, size,
-            "comma-separated host names or IP addresses without ports, at most %d bytes",
-            GR_CONFIG_HOSTS_BYTES_MAX);
-        break;
-    case GR_CONFIG_WORD:
-        snprintf(
-            ret, size, "at most %d printable ASCII characters, without spaces", GR_NAME_BYTES_MAX);
-        break;
-    case GR_CONFIG_PATH:
-        snprintf(ret, size,
-            "a path of at most %d bytes that does not start with ~ or $ (they are not expanded)",
-            GR_CONFIG_TEXT_MAX - 1);
-        break;
-    }
+    gr_assert((unsigned)setting < GR_SETTING_COUNT);
+    return &settings[setting];
 }
 
-static bool parse_value(const struct gr_setting_info *info, const char *text, int64_t *ret_number)
-{
-    int64_t number = 0;
-    struct gr_address address;
-    if (text[0] == '\0' && info->initial[0] == '\0')
-        return true;
-    switch (info->kind) {
-    case GR_CONFIG_WORD:
-        return is_word(text);
-    case GR_CONFIG_PATH:
-        return strlen(text) < GR_CONFIG_TEXT_MAX && text[0] != '~' && text[0] != '$';
-    case GR_CONFIG_PLACES:
-        return are_places(text) || gr_join_token_read(text, &(struct gr_join_token){0});
-    case GR_CONFIG_HOSTS:
-        return are_hosts(text);
-    case GR_CONFIG_LISTEN:
-        return gr_address_parse(text, &address) ||
-               (info->choices[0] != 0 && is_choice(info->choices, text));
-    case GR_CONFIG_CHOICE:
-        return is_choice(info->choices, text);
-    case GR_CONFIG_FLAG:
-        return is_flag(text, ret_number);
-    case GR_CONFIG_COUNT:
-        if (!parse_number(text, NULL, &number))
-            return false;
-        break;
-    case GR_CONFIG_SIZE:
-        if (!parse_number(text, sizes, &number))
-            return false;
-        break;
-    case GR_CONFIG_SPAN:
-        if (!parse_number(text, spans, &number))
-            return false;
-        break;
-    }
-    *ret_number = number;
-    return number >= info->least && number <= info->most;
-}
+// ---- one value -------------------------------------------------------------------------------
 
 static int find_setting(const char *name)
 {
@@ -270,6 +137,18 @@ static int find_setting(const char *name)
 
 static enum gr_err say_unknown(const char *name, const char *origin, char *ret_why, size_t why_size)
 {
+    if (strcmp(name, gr_agreed_n.name) == 0 ||
+        gr_agreed_find(gr_bytes_text(name)) != GR_AGREED_NONE) {
+        snprintf(ret_why, why_size,
+            "%.200s: %.40s is a cluster-wide setting; put it in the cluster file, or run "
+            "`gramme cluster set %.40s VALUE`.",
+            origin, name, name);
+        return GR_ERR_INVALID;
+    }
+    if (gr_cluster_has_key(name)) {
+        snprintf(ret_why, why_size, "%.200s: %.40s belongs in the cluster file.", origin, name);
+        return GR_ERR_INVALID;
+    }
     struct gr_guess guess = gr_guess(name);
     for (int i = 0; i < GR_SETTING_COUNT; i++)
         gr_guess_name(&guess, settings[i].name);
@@ -279,19 +158,25 @@ static enum gr_err say_unknown(const char *name, const char *origin, char *ret_w
     return GR_ERR_INVALID;
 }
 
-// A file of settings outlives the program that it was written for.
-static const char *raise_frames(struct gr_config *config, const char *text, const char *origin)
+static enum gr_err say_invalid(
+    int setting, const char *text, const char *origin, char *ret_why, size_t why_size)
 {
-    static const char lowest[] = {'0' + GR_FRAME_VERSION_MIN, '\0'};
-    int64_t number = 0;
-    config->raised[0] = '\0';
-    if (!parse_number(text, NULL, &number) || number < FRAME_VERSION_RELEASED ||
-        number >= GR_FRAME_VERSION_MIN)
-        return text;
-    snprintf(config->raised, sizeof(config->raised),
-        "%.200s: frame_version = %.60s is treated as %s, the lowest version this release supports",
-        origin, text, lowest);
-    return lowest;
+    static const struct gr_param retired_version = {RANGE(INTEGER, 0, GR_FRAME_VERSION_MIN - 1)};
+    const struct gr_param *param = &settings[setting];
+    struct gr_param_text allowed = gr_param_allowed(param);
+    int64_t version = 0;
+    if (param->type == GR_PARAM_INTEGER)
+        snprintf(allowed.text, sizeof allowed.text, "an integer from %lld to %lld",
+            (long long)param->least, (long long)param->most);
+    if (setting == GR_SETTING_FRAME_VERSION && gr_param_parse(&retired_version, text, &version))
+        snprintf(ret_why, why_size,
+            "%.200s: frame_version = %d is no longer supported; complete the switchover on release "
+            "0.5.0, and remove the setting.",
+            origin, (int)version);
+    else
+        snprintf(ret_why, why_size, "%.200s: %s = \"%.60s\" is invalid; expected %s.", origin,
+            param->name, text, allowed.text);
+    return GR_ERR_INVALID;
 }
 
 enum gr_err gr_config_set(struct gr_config *config, const char *name, const char *text,
@@ -300,21 +185,16 @@ enum gr_err gr_config_set(struct gr_config *config, const char *name, const char
     int setting = find_setting(name);
     if (setting < 0)
         return say_unknown(name, origin, ret_why, why_size);
-    if (setting == GR_SETTING_FRAME_VERSION)
-        text = raise_frames(config, text, origin);
+    const struct gr_param *param = &settings[setting];
     int64_t number = 0;
-    if (!parse_value(&settings[setting], text, &number)) {
-        char allowed[128];
-        gr_config_allowed(&settings[setting], allowed, sizeof(allowed));
-        snprintf(ret_why, why_size, "%.200s: %s = \"%.60s\" is invalid; expected %s.", origin, name,
-            text, allowed);
-        return GR_ERR_INVALID;
-    }
+    bool is_unset = text[0] == '\0' && param->initial[0] == '\0';
+    if (!is_unset && !gr_param_parse(param, text, &number))
+        return say_invalid(setting, text, origin, ret_why, why_size);
     struct gr_config_value *value = &config->value[setting];
-    snprintf(value->text, sizeof(value->text), "%s", text);
+    bool is_off = param->type == GR_PARAM_TEXT && !is_unset && number == 0;
+    snprintf(value->text, sizeof(value->text), "%s",
+        is_off || param->type == GR_PARAM_CHOICE ? gr_param_format(param, number).text : text);
     snprintf(value->origin, sizeof(value->origin), "%s", origin);
-    for (char *at = value->text; settings[setting].kind == GR_CONFIG_CHOICE && *at != '\0'; at++)
-        *at = (char)tolower((unsigned char)*at);
     value->number = number;
     return GR_OK;
 }
@@ -361,7 +241,7 @@ void gr_config_init_for(struct gr_config *config, uint64_t memory)
         snprintf(value->text, sizeof(value->text), "%s", settings[i].initial);
         snprintf(value->origin, sizeof(value->origin), "default");
         if (settings[i].initial[0] != '\0')
-            gr_assert(parse_value(&settings[i], settings[i].initial, &value->number));
+            gr_assert(gr_param_parse(&settings[i], settings[i].initial, &value->number));
     }
     fit_memory(config, memory);
 }
@@ -413,6 +293,8 @@ enum gr_err gr_config_read_environment(
     struct gr_config *config, char *const *environment, char *ret_why, size_t why_size)
 {
     static const char prefix[] = "GRAMME_";
+    static const struct gr_param of_program = {
+        CHOICE("config user password source_password credentials")};
     for (; *environment != NULL; environment++) {
         const char *equals = strchr(*environment, '=');
         if (equals == NULL || strncmp(*environment, prefix, strlen(prefix)) != 0)
@@ -423,8 +305,8 @@ enum gr_err gr_config_read_environment(
         snprintf(name, sizeof(name), "%s", origin + strlen(prefix));
         for (char *at = name; *at != '\0'; at++)
             *at = (char)tolower((unsigned char)*at);
-        if (is_choice("config user password source_password credentials",
-                name)) // of the program, not the node
+        int64_t ignored;
+        if (gr_param_parse(&of_program, name, &ignored))
             continue;
         if (!is_setting_of(name, equals + 1)) {
             add_strange(config, origin);
@@ -442,65 +324,57 @@ enum gr_err gr_config_read_environment(
     return GR_OK;
 }
 
-// Takes one flag apart: its name with underscores, and its value, which may be the next word.
-// Returns how many words it took, or 0 with the sentence.
-static int take_flag(int argc, char *const *argv, char *ret_name, size_t name_size,
-    const char **ret_value, char *ret_why, size_t why_size)
+// The name in `--some-name=value`, with underscores.
+static void name_of_flag(const char *word, char ret[NAME_BYTES_MAX])
 {
-    if (strncmp(argv[0], "--", 2) != 0 || argv[0][2] == '\0') {
-        snprintf(ret_why, why_size, "unexpected argument \"%.60s\"; write settings as --key value.",
-            argv[0]);
-        return 0;
+    snprintf(ret, NAME_BYTES_MAX, "%.*s", (int)strcspn(word + 2, "="), word + 2);
+    for (char *at = ret; (at = strchr(at, '-')) != NULL;)
+        *at = '_';
+}
+
+// The value of the flag that was just found, or NULL. Another flag is never taken for a value.
+static const char *value_of_flag(struct gr_flags *flags)
+{
+    if (flags->value == NULL) { // a boolean
+        bool follows = flags->next < flags->argc && flags->argv[flags->next][0] != '-';
+        return follows ? flags->argv[flags->next++] : "yes";
     }
-    const char *name = argv[0] + 2, *equals = strchr(name, '=');
-    size_t size = equals != NULL ? (size_t)(equals - name) : strlen(name);
-    snprintf(ret_name, name_size, "%.*s", (int)GR_MIN(size, name_size - 1), name);
-    for (char *at = ret_name; *at != '\0'; at++)
-        if (*at == '-')
-            *at = '_';
-    if (equals != NULL) {
-        *ret_value = equals + 1;
-        return 1;
-    }
-    int setting = find_setting(ret_name);
-    bool alone = argc < 2 || strncmp(argv[1], "--", 2) == 0;
-    if (alone && setting >= 0 && settings[setting].kind == GR_CONFIG_FLAG) {
-        *ret_value = "yes";
-        return 1;
-    }
-    if (alone) {
-        if (setting < 0 && strcmp(ret_name, "config") != 0)
-            (void)say_unknown(ret_name, argv[0], ret_why, why_size);
-        else
-            snprintf(ret_why, why_size, "%.60s needs a value.", argv[0]);
-        return 0;
-    }
-    *ret_value = argv[1];
-    return 2;
+    bool is_next_word = strchr(flags->word, '=') == NULL;
+    return is_next_word && strncmp(flags->value, "--", 2) == 0 ? NULL : flags->value;
 }
 
 // Reads all flags; ret_file gets the value of --config, and settings are set unless config is NULL.
 static enum gr_err read_flags(struct gr_config *config, int argc, char *const *argv,
     const char **ret_file, char *ret_why, size_t why_size)
 {
-    for (int i = 0; i < argc;) {
-        char name[NAME_BYTES_MAX], origin[NAME_BYTES_MAX + 2];
-        const char *value = NULL;
-        int taken = take_flag(argc - i, argv + i, name, sizeof(name), &value, ret_why, why_size);
-        if (taken == 0)
+    struct gr_flags flags = {.argc = argc, .argv = argv};
+    for (int i = 0; i < GR_SETTING_COUNT; i++)
+        gr_flags_add(&flags, &settings[i], i);
+    gr_flags_add(&flags, &(struct gr_param){.name = "config"}, GR_SETTING_COUNT);
+    enum gr_err err = GR_OK;
+    for (enum gr_flag_result result;
+         err == GR_OK && (result = gr_flags_next(&flags)) != GR_FLAG_END;) {
+        if (result == GR_FLAG_ARGUMENT || flags.word[1] != '-') {
+            snprintf(ret_why, why_size,
+                "unexpected argument \"%.60s\"; write settings as --key value.", flags.word);
             return GR_ERR_INVALID;
-        i += taken;
-        if (strcmp(name, "config") == 0) {
-            *ret_file = value;
-            continue;
         }
+        char name[NAME_BYTES_MAX], origin[NAME_BYTES_MAX + 2];
+        name_of_flag(flags.word, name);
         snprintf(origin, sizeof(origin), "--%s", name);
-        enum gr_err err =
-            config == NULL ? GR_OK : gr_config_set(config, name, value, origin, ret_why, why_size);
-        if (err != GR_OK)
-            return err;
+        if (result == GR_FLAG_UNKNOWN)
+            return say_unknown(name, origin, ret_why, why_size);
+        const char *value = result == GR_FLAG_FOUND ? value_of_flag(&flags) : NULL;
+        if (value == NULL) {
+            snprintf(ret_why, why_size, "%.60s needs a value.", flags.word);
+            return GR_ERR_INVALID;
+        }
+        if (flags.id == GR_SETTING_COUNT)
+            *ret_file = value;
+        else if (config != NULL)
+            err = gr_config_set(config, name, value, origin, ret_why, why_size);
     }
-    return GR_OK;
+    return err;
 }
 
 enum gr_err gr_config_read_flags(
@@ -553,13 +427,13 @@ int64_t gr_config_number(const struct gr_config *config, enum gr_setting setting
 
 bool gr_config_flag(const struct gr_config *config, enum gr_setting setting)
 {
-    gr_assert(settings[setting].kind == GR_CONFIG_FLAG);
+    gr_assert(settings[setting].type == GR_PARAM_BOOLEAN);
     return config->value[setting].number != 0;
 }
 
 struct gr_span gr_config_span(const struct gr_config *config, enum gr_setting setting)
 {
-    gr_assert(settings[setting].kind == GR_CONFIG_SPAN);
+    gr_assert(settings[setting].type == GR_PARAM_DURATION);
     return gr_span_ms(config->value[setting].number);
 }
 

@@ -12,32 +12,16 @@
 #include "shell/os/log.h"
 #include "wire/peer/agreed.h"
 
-static uint32_t otherwise(const struct gr_cluster *cluster, enum gr_agreed_key key)
-{
-    switch (key) {
-    case GR_AGREED_R:
-        return cluster->r;
-    case GR_AGREED_W:
-        return cluster->w;
-    case GR_AGREED_DURABILITY:
-        return cluster->durability;
-    case GR_AGREED_SYNC_INTERVAL:
-        return (uint32_t)(cluster->sync_interval.ns / 1000000);
-    default:
-        return gr_agreed_info(key)->initial;
-    }
-}
-
 void gr_roster_agreed(const struct gr_server *server, enum gr_agreed_key key, struct gr_agreed *ret)
 {
     const struct gr_layout *layout = &server->roster.layout;
     const struct gr_known *known =
         gr_facts_find(&server->talks.members.facts, GR_FACT_SETTING, gr_agreed_info(key)->number);
-    *ret = (struct gr_agreed){.value = otherwise(&server->cluster, key)};
+    *ret = (struct gr_agreed){.value = server->cluster.setting[key]};
     if (known != NULL && gr_agreed_decode(key, gr_bytes(known->value, known->size), ret) == GR_OK)
         ret->version = known->version;
-    enum gr_agreed_kind kind = gr_agreed_info(key)->kind;
-    if (kind == GR_AGREED_QUORUM || kind == GR_AGREED_OWNERS) // agreed-2
+    ret->is_in_file = server->cluster.has_setting[key];
+    if (gr_agreed_is_quorum(key)) // agreed-2
         ret->value =
             gr_quorum_cut((uint8_t)ret->value, layout->version > 0 ? layout->n : server->cluster.n);
 }
@@ -55,15 +39,16 @@ void gr_roster_learned_agreed(const struct gr_fact *fact)
         gr_log(GR_LOG_ERROR,
             "cannot apply cluster-wide setting %llu%s%s, which other members use. Upgrade this "
             "node to the release that they run",
-            (unsigned long long)fact->key, known ? ": " : "", known ? gr_agreed_name(key) : "");
+            (unsigned long long)fact->key, known ? ": " : "",
+            known ? gr_agreed_param(key)->name : "");
 }
 
 static void say_changed(enum gr_agreed_key key, const struct gr_agreed *agreed)
 {
-    char value[GR_AGREED_TEXT];
-    gr_agreed_print(key, agreed->value, value);
-    gr_log(GR_LOG_INFO, "cluster-wide setting %s changed to %s%s%s", gr_agreed_name(key), value,
-        agreed->version > 0 ? ", set on " : "", agreed->version > 0 ? agreed->by : "");
+    const struct gr_param *param = gr_agreed_param(key);
+    gr_log(GR_LOG_INFO, "cluster-wide setting %s changed to %s%s%s", param->name,
+        gr_param_format(param, agreed->value).text, agreed->version > 0 ? ", set on " : "",
+        agreed->version > 0 ? agreed->by : "");
 }
 
 void gr_roster_take_agreed(struct gr_server *server)

@@ -223,7 +223,7 @@ static const char *asked_for_more(const struct gr_server *server, uint8_t n, uin
     for (size_t i = 0; i < GR_COUNT(keys); i++)
         if ((keys[i] == GR_AGREED_R ? r : w) == 0 &&
             !gr_quorum_fits((uint8_t)server->roster.agreed[keys[i]], n))
-            return gr_agreed_name(keys[i]);
+            return gr_agreed_param(keys[i])->name;
     return NULL;
 }
 
@@ -598,25 +598,20 @@ static const char *set(struct gr_server *server, const struct gr_stage_ask *ask,
     if ((ask->key == GR_AGREED_R || ask->key == GR_AGREED_W) &&
         !gr_quorum_fits((uint8_t)ask->value, n)) {
         snprintf(why, GR_PLAN_WHY_BYTES,
-            "%s must be 1 to %u (the replication factor), local or each", gr_agreed_name(ask->key),
-            n);
+            "%s must be 1 to %u (the replication factor), local or each",
+            gr_agreed_param(ask->key)->name, n);
         return why;
     }
     if (ask->key == GR_AGREED_PW && ask->value > n)
         return "pw cannot exceed the replication factor";
     if (ask->key == GR_AGREED_PR && ask->value > n)
         return "pr cannot exceed the replication factor";
-    if (ask->value > 0 && ask->value < gr_agreed_info(ask->key)->least_useful) {
-        snprintf(why, GR_PLAN_WHY_BYTES, "%s must be %s. A lower limit would stall repair",
-            gr_agreed_name(ask->key), gr_agreed_possible(ask->key).text);
-        return why;
-    }
     uint8_t since = gr_agreed_info(ask->key)->since;
     if (gr_switch_spoken(server) < since) {
         snprintf(why, GR_PLAN_WHY_BYTES,
             "%s cannot be set until all members use peer protocol version %u. Finish "
             "the rolling upgrade; `gramme status` lists the members that it waits for",
-            gr_agreed_name(ask->key), since);
+            gr_agreed_param(ask->key)->name, since);
         return why;
     }
     bool said = say_setting(server, ask->key, ask->value);

@@ -17,7 +17,7 @@
 #include "shell/os/log.h"
 #include "shell/os/machine.h"
 
-enum { PERIOD_MS = 1000, TIMEOUT_MS = 400, HOUR_MS = 3600000, MINUTE_MS = 60000 };
+enum { PERIOD_MS = 1000, TIMEOUT_MS = 400 };
 enum { ALONE_MS = 1000, TOLD_MS_MAX = 5000 };
 
 static struct gr_wall read_clock(void *host)
@@ -121,16 +121,11 @@ static void look_at_clock(struct gr_server *server, uint16_t member)
         return;
     *wrong = !*wrong;
     const char *name = server->roster.ring.member[member].name;
-    int64_t unit = ms >= 2 * HOUR_MS ? HOUR_MS : ms >= 2 * MINUTE_MS ? MINUTE_MS : 1000;
     if (*wrong)
         gr_log(GR_LOG_WARN,
-            "clock skew on %s: its clock is %lld %s %s cluster time and is not followed; check "
+            "clock skew on %s: its clock is %s %s cluster time and is not followed; check "
             "time synchronization (NTP) on that host",
-            name, (long long)((ms + unit / 2) / unit),
-            unit == HOUR_MS     ? "h"
-            : unit == MINUTE_MS ? "min"
-                                : "s",
-            ahead < 0 ? "behind" : "ahead of");
+            name, gr_param_round_duration(ms).text, ahead < 0 ? "behind" : "ahead of");
     else
         gr_log(
             GR_LOG_INFO, "clock skew on %s is resolved: its clock agrees with cluster time", name);

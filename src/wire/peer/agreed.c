@@ -1,17 +1,76 @@
-// Settings of the cluster, as bytes and as words; see agreed.h.
+// Cluster-wide settings: their rows, and their encoding in cluster metadata; see agreed.h.
 //
-//   agreed-1  One value, one row of bytes (layout-1): u8 format | the value, u8 of R, W and
-//       durability, else u32 | u64 ms since 1970, when, and text, at which node it was set.
-//   agreed-2  What is printed is read back as the same value.
+//   agreed-1  A value has one encoding (layout-1): u8 format | the value, as u8 for r, w and
+//       durability and otherwise as u32 | u64 time of the change, in ms since 1970 | the name of the
+//       node that made the change.
 #include "wire/peer/agreed.h"
 
-#include <inttypes.h>
-#include <stdio.h>
 #include <string.h>
+#include <strings.h>
 
-enum { FORMAT = 1, DIGITS_MAX = 9 };
+enum { FORMAT = 1 };
 
-// ---- bytes -----------------------------------------------------------------------------------
+#define RANGE                     GR_PARAM_RANGE
+#define CHOICE                    GR_PARAM_CHOICES
+#define OFF_OR(type, least, most) RANGE(type, least, most), .has_off = true
+#define QUORUM                                                                                     \
+    RANGE(QUORUM, 1, GR_REPLICAS_MAX), .allowed = "1 to N, local or each (or one, quorum, all)"
+#define OWNERS RANGE(REPLICAS, 0, GR_REPLICAS_MAX), .allowed = "0 to N (or one, quorum, all)"
+#define BANDWIDTH                                                                                  \
+    OFF_OR(SIZE, 64 << 10, 2000 << 20),                                                            \
+        .allowed = "off, or a size from 64kb to 2000mb. A lower limit would stall repair"
+#define ROW(symbol, number, text, type, by_default, since, summary)                                \
+    [GR_AGREED_##symbol] = {                                                                       \
+        {.name = (text), .initial = (by_default), .help = (summary), type}, number, since},
+static const struct gr_agreed_info table[GR_AGREED_KEYS] = {GR_AGREED_TABLE(ROW)};
+
+const struct gr_param gr_agreed_n = {
+    .name = "n", .initial = "", RANGE(INTEGER, 1, GR_REPLICAS_MAX)};
+
+const struct gr_agreed_info *gr_agreed_info(enum gr_agreed_key key)
+{
+    gr_assert(key > GR_AGREED_NONE && key < GR_AGREED_KEYS);
+    return &table[key];
+}
+
+const struct gr_param *gr_agreed_param(enum gr_agreed_key key)
+{
+    return &gr_agreed_info(key)->param;
+}
+
+enum gr_agreed_key gr_agreed_find(struct gr_bytes name)
+{
+    for (enum gr_agreed_key key = 1; key < GR_AGREED_KEYS; key++)
+        if (name.size == strlen(table[key].param.name) &&
+            strncasecmp((const char *)name.data, table[key].param.name, name.size) == 0)
+            return key;
+    return GR_AGREED_NONE;
+}
+
+uint32_t gr_agreed_default(enum gr_agreed_key key)
+{
+    const struct gr_param *param = gr_agreed_param(key);
+    int64_t value = 0;
+    gr_assert(param->initial[0] == '\0' || gr_param_parse(param, param->initial, &value));
+    return (uint32_t)value;
+}
+
+bool gr_agreed_is_quorum(enum gr_agreed_key key)
+{
+    enum gr_param_type type = gr_agreed_param(key)->type;
+    return type == GR_PARAM_QUORUM || type == GR_PARAM_REPLICAS;
+}
+
+bool gr_agreed_fits(enum gr_agreed_key key, uint32_t value)
+{
+    const struct gr_param *param = gr_agreed_param(key);
+    if (gr_agreed_is_quorum(key) && (value == GR_QUORUM_MAJORITY || value == GR_QUORUM_ALL))
+        return false;
+    // A stored limit can be lower than an operator may set it.
+    return gr_param_fits(param, value) || (param->has_off && value < param->least);
+}
+
+// ---- encoding --------------------------------------------------------------------------------
 
 static bool is_narrow(enum gr_agreed_key key)
 {
@@ -57,166 +116,4 @@ enum gr_err gr_agreed_decode(enum gr_agreed_key key, struct gr_bytes bytes, stru
         memcpy(agreed.by, by.data, by.size);
     *ret = agreed;
     return GR_OK;
-}
-
-// ---- words -----------------------------------------------------------------------------------
-
-static char lower(uint8_t letter)
-{
-    return (char)(letter >= 'A' && letter <= 'Z' ? letter + 'a' - 'A' : letter);
-}
-
-static bool is(struct gr_bytes text, const char *word)
-{
-    size_t size = strlen(word);
-    for (size_t i = 0; i < size && i < text.size; i++)
-        if (lower(text.data[i]) != word[i])
-            return false;
-    return text.size == size;
-}
-
-// Up to DIGITS_MAX digits and no zero before others; what is behind them is *ret_unit.
-static bool read_digits(struct gr_bytes text, uint32_t *ret_number, struct gr_bytes *ret_unit)
-{
-    size_t digits = 0;
-    uint32_t number = 0;
-    for (; digits < text.size && text.data[digits] >= '0' && text.data[digits] <= '9'; digits++) {
-        if (digits == DIGITS_MAX)
-            return false;
-        number = number * 10 + (uint32_t)(text.data[digits] - '0');
-    }
-    if (digits == 0 || (digits > 1 && text.data[0] == '0'))
-        return false;
-    *ret_number = number;
-    *ret_unit = gr_bytes(text.data + digits, text.size - digits);
-    return true;
-}
-
-struct unit {
-    const char *name;
-    uint32_t size;
-};
-
-// One of the units, which end with a size of 0.
-static bool read_number(struct gr_bytes text, const struct unit *unit, uint64_t *ret_number)
-{
-    uint32_t number;
-    struct gr_bytes behind;
-    if (!read_digits(text, &number, &behind))
-        return false;
-    while (unit->size > 0 && !is(behind, unit->name))
-        unit++;
-    *ret_number = (uint64_t)number * unit->size;
-    return unit->size > 0;
-}
-
-static const struct unit *units_of(enum gr_agreed_kind kind)
-{
-    static const struct unit times[] = {
-        {"ms", 1}, {"s", 1000}, {"m", 60000}, {"h", 3600000}, {NULL, 0}};
-    static const struct unit sizes[] = {{"b", 1}, {"kb", 1 << 10}, {"mb", 1 << 20}, {NULL, 0}};
-    static const struct unit counts[] = {{"", 1}, {NULL, 0}};
-    return kind == GR_AGREED_DURATION ? times : kind == GR_AGREED_SIZE ? sizes : counts;
-}
-
-static bool has_unit(const struct gr_agreed_info *info)
-{
-    return info->kind == GR_AGREED_DURATION || info->kind == GR_AGREED_SIZE;
-}
-
-bool gr_agreed_read(enum gr_agreed_key key, struct gr_bytes text, uint32_t *ret_value)
-{
-    const struct gr_agreed_info *info = gr_agreed_info(key);
-    uint64_t value = 0;
-    if (info->kind == GR_AGREED_CHOICE) {
-        while (value <= info->most && !is(text, info->choices[value]))
-            value++;
-    } else if (info->kind == GR_AGREED_QUORUM && (is(text, "local") || is(text, "each"))) {
-        *ret_value = is(text, "local") ? GR_QUORUM_LOCAL : GR_QUORUM_EACH;
-        return true;
-    } else if (!(has_unit(info) && (is(text, "off") || is(text, "0"))) &&
-               !read_number(text, units_of(info->kind), &value)) {
-        return false;
-    }
-    if (value < info->least || value > info->most)
-        return false;
-    *ret_value = (uint32_t)value;
-    return true;
-}
-
-// In the largest unit that has it whole.
-static void print_number(uint32_t value, const struct unit *unit, char ret[GR_AGREED_TEXT])
-{
-    const struct unit *best = unit;
-    for (; unit->size > 0; unit++)
-        if (unit->size > best->size && value % unit->size == 0)
-            best = unit;
-    snprintf(ret, GR_AGREED_TEXT, "%" PRIu32 "%s", value / best->size, best->name);
-}
-
-void gr_agreed_print(enum gr_agreed_key key, uint32_t value, char ret[GR_AGREED_TEXT])
-{
-    const struct gr_agreed_info *info = gr_agreed_info(key);
-    gr_assert(gr_agreed_fits(key, value));
-    if (info->kind == GR_AGREED_CHOICE)
-        snprintf(ret, GR_AGREED_TEXT, "%s", info->choices[value]);
-    else if (info->kind == GR_AGREED_QUORUM && gr_quorum_by_site((uint8_t)value))
-        snprintf(ret, GR_AGREED_TEXT, value == GR_QUORUM_LOCAL ? "local" : "each");
-    else if (has_unit(info) && value == 0)
-        snprintf(ret, GR_AGREED_TEXT, "off");
-    else
-        print_number(value, units_of(info->kind), ret);
-}
-
-// Appends a word of a list such as "a, b or c". `last` separates the last two words.
-static void add_word(struct gr_agreed_words *list, const char *word, bool is_last, const char *last)
-{
-    size_t size = strlen(list->text), room = sizeof list->text - size;
-    int added = snprintf(list->text + size, room, "%s%s",
-        size == 0 ? ""
-        : is_last ? last
-                  : ", ",
-        word);
-    gr_assert(added > 0 && (size_t)added < room);
-}
-
-struct gr_agreed_words gr_agreed_possible(enum gr_agreed_key key)
-{
-    const struct gr_agreed_info *info = gr_agreed_info(key);
-    struct gr_agreed_words words = {""};
-    char least[GR_AGREED_TEXT], most[GR_AGREED_TEXT];
-    uint32_t lowest = GR_MAX(info->least, info->least_useful);
-    print_number(GR_MAX(lowest, (uint32_t)has_unit(info)), units_of(info->kind), least);
-    print_number(info->most, units_of(info->kind), most);
-    const char *off = info->least == 0 ? "off, or " : "";
-    switch (info->kind) {
-    case GR_AGREED_QUORUM:
-    case GR_AGREED_OWNERS:
-        snprintf(words.text, sizeof words.text, "%s to N%s", least,
-            info->kind == GR_AGREED_QUORUM ? ", local or each" : "");
-        break;
-    case GR_AGREED_CHOICE:
-        for (uint32_t i = 0; i <= info->most; i++)
-            add_word(&words, info->choices[i], i == info->most, " or ");
-        break;
-    case GR_AGREED_INTEGER:
-        snprintf(words.text, sizeof words.text, "a number from %s to %s", least, most);
-        break;
-    case GR_AGREED_SIZE:
-        snprintf(
-            words.text, sizeof words.text, "%sa size from %s to %s (b, kb, mb)", off, least, most);
-        break;
-    case GR_AGREED_DURATION:
-        snprintf(words.text, sizeof words.text, "%sa duration from %s to %s", off, least, most);
-        break;
-    }
-    return words;
-}
-
-struct gr_agreed_words gr_agreed_names(void)
-{
-    struct gr_agreed_words words = {""};
-    for (enum gr_agreed_key key = 1; key < GR_AGREED_KEYS; key++)
-        add_word(&words, gr_agreed_name(key), key == GR_AGREED_KEYS - 1, " and ");
-    return words;
 }

@@ -1,32 +1,38 @@
-// Settings of the cluster (core/members/agreed.h) as bytes of a fact, and as words of people.
+// Cluster-wide settings (core/members/agreed.h): their rows, and their encoding in cluster metadata.
 #ifndef GR_WIRE_AGREED_H
 #define GR_WIRE_AGREED_H
 
 #include "base/bytes.h"
 #include "base/error.h"
 #include "core/members/agreed.h"
+#include "wire/param.h"
 
-enum { GR_AGREED_TEXT = 16 };
-
-struct gr_agreed_words {
-    char text[256];
+struct gr_agreed_info {
+    struct gr_param param;
+    uint8_t number; // the key of its fact
+    uint8_t since;  // the first peer protocol version that has it
 };
 
-// Appends the value of the fact: what does not fit the key is asserted. `version` is not in it.
+// The replication factor. Operators set it like the others, but the ring stores it.
+extern const struct gr_param gr_agreed_n;
+
+const struct gr_agreed_info *gr_agreed_info(enum gr_agreed_key key);
+const struct gr_param *gr_agreed_param(enum gr_agreed_key key);
+// The setting with this name, in any case, or GR_AGREED_NONE.
+enum gr_agreed_key gr_agreed_find(struct gr_bytes name);
+// The built-in default. It is 0 for r and w, which every cluster file has.
+uint32_t gr_agreed_default(enum gr_agreed_key key);
+// True if the value counts replicas: r, w, pr and pw.
+bool gr_agreed_is_quorum(enum gr_agreed_key key);
+// True if cluster metadata can hold the value. `quorum` and `all` must first become numbers.
+bool gr_agreed_fits(enum gr_agreed_key key, uint32_t value);
+
+// Appends the value of the fact, which must fit the key. The version is not part of it.
 void gr_agreed_encode(
     struct gr_writer *out, enum gr_agreed_key key, const struct gr_agreed *agreed);
-// Parses all of `bytes`, which is exactly what encoding makes of some value that fits the key; the
-// version of *ret is 0. GR_ERR_MALFORMED: *ret is untouched.
+// Accepts only what gr_agreed_encode writes. The version of *ret is 0. After GR_ERR_MALFORMED, *ret
+// is untouched.
 GR_MUST_USE enum gr_err gr_agreed_decode(
     enum gr_agreed_key key, struct gr_bytes bytes, struct gr_agreed *ret);
-
-// "2", "local", "buffered", "100ms", whatever the case of the letters. False: it cannot be that.
-bool gr_agreed_read(enum gr_agreed_key key, struct gr_bytes text, uint32_t *ret_value);
-// The same words, which can be read again.
-void gr_agreed_print(enum gr_agreed_key key, uint32_t value, char ret[GR_AGREED_TEXT]);
-// "commit, interval or buffered": what it may be, in words behind "is ".
-struct gr_agreed_words gr_agreed_possible(enum gr_agreed_key key);
-// The names of all settings: "r, w, ... and reads".
-struct gr_agreed_words gr_agreed_names(void);
 
 #endif
