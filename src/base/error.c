@@ -62,23 +62,14 @@ static const struct gr_err_info table[GR_ERR_COUNT] = {
         "value is not a valid float"},
     [GR_ERR_OVERFLOW] = {GR_CLASS_CALLER, "OVERFLOW", GR_PREFIX_ERR, 409,
         "increment or decrement would overflow"},
-    [GR_ERR_OLD_MEMBER] = {GR_CLASS_CALLER, "OLD_MEMBER", GR_PREFIX_ERR, 409,
-        "a member runs an older release that does not support this operation; upgrade it "
-        "first"},
     [GR_ERR_LIMIT_PAGED] = {GR_CLASS_CALLER, "LIMIT_PAGED", GR_PREFIX_OOM, 413,
         "a hash, set or sorted set is limited to 1,200,000 elements and 256 MiB; split it across "
         "several keys"},
-    [GR_ERR_LIMIT_SHORT_LIST] = {GR_CLASS_CALLER, "LIMIT_SHORT_LIST", GR_PREFIX_ERR, 413,
-        "a list is limited to 10,000 elements and 8 MiB; trim it, or use a sorted set; the limit "
-        "rises when all nodes run release 0.4.0"},
     [GR_ERR_LIMIT_LIST] = {GR_CLASS_CALLER, "LIMIT_LIST", GR_PREFIX_OOM, 413,
         "a list is limited to 120,000 elements and 32 MiB; trim it, or use a sorted set"},
     [GR_ERR_LIMIT_READ] = {GR_CLASS_CALLER, "LIMIT_READ", GR_PREFIX_ERR, 413,
         "the values of these fields exceed 64 MiB, or the free part of memory_max; request fewer "
         "at a time"},
-    [GR_ERR_LIMIT_ELEMENTS] = {GR_CLASS_CALLER, "LIMIT_ELEMENTS", GR_PREFIX_ERR, 413,
-        "a hash or set is limited to 10,000 elements and 8 MiB until every member supports "
-        "peer protocol version 6; upgrade them, or split the key"},
     [GR_ERR_PAGED] = {GR_CLASS_RETRY, "PAGED", GR_PREFIX_TRYAGAIN, 503,
         "a large collection under this key must be deleted first"},
     [GR_ERR_PARTIAL_DELETE] = {GR_CLASS_UNKNOWN, "PARTIAL_DELETE", GR_PREFIX_INCOMPLETE, 503,
@@ -131,9 +122,8 @@ const struct gr_err_info *gr_err_info(enum gr_err err)
 {
     static const struct gr_err_info unknown = {
         GR_CLASS_OURS, "UNKNOWN", GR_PREFIX_ERR, 500, "unknown error code"};
-    if ((unsigned)err >= GR_ERR_COUNT)
+    if ((unsigned)err >= GR_ERR_COUNT || table[err].name == NULL)
         return &unknown;
-    gr_assert(table[err].name != NULL);
     return &table[err];
 }
 

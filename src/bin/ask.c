@@ -186,7 +186,7 @@ int gr_ask_write_backlogs(
     struct gr_writer *to, const char *prefix, const struct gramme_reply *reply)
 {
     const struct gramme_reply *list = reply != NULL ? gr_ask_field(reply, "backlogs") : NULL;
-    if (list == NULL) // 0.3.0 reports none
+    if (list == NULL)
         return 0;
     struct gr_table texts;
     gr_table_init(&texts, 1);

@@ -35,7 +35,6 @@ struct asked {
     char tls[12], insecure[4], tls_left_s[24], tls_soon[4], tls_rotating[4];
     char secret[4], secret_next[4], secret_awaits[64];
     char lag_ms[24], lag_unknown[12], lag_awaits[64], lag_partition[12], hint_s[24];
-    bool waits_known;        // an old program does not say
     bool offers_newest;      // peer protocol version
     char waits[WAITS_BYTES]; // names, with a space between
 };
@@ -77,7 +76,6 @@ static void copy_lag(struct gr_bytes info, struct asked *ret)
 
 static void read_answer(const struct gr_status_node *node, struct asked *ret)
 {
-    static const char waits[] = "gramme_frame_version_awaits";
     struct gr_bytes info = node->info, keys = gr_info_field(info, "gramme_keys");
     *ret = (struct asked){.answered = node->error == NULL, .state = gr_status_state(node)};
     snprintf(ret->error, sizeof(ret->error), "%s", ret->answered ? "" : node->error);
@@ -95,8 +93,7 @@ static void read_answer(const struct gr_status_node *node, struct asked *ret)
     copy_info(
         info, "gramme_horizon_restored", ret->horizon_restored, sizeof(ret->horizon_restored));
     ret->offers_newest = gr_info_number(info, "gramme_frame_version") >= GR_SPOKEN_NEWEST;
-    ret->waits_known = gr_info_field(info, waits).data != NULL;
-    copy_info(info, waits, ret->waits, sizeof(ret->waits));
+    copy_info(info, "gramme_frame_version_awaits", ret->waits, sizeof(ret->waits));
     copy_disk(info, ret);
     copy_lag(info, ret);
     copy_security(info, ret);
@@ -235,10 +232,10 @@ struct waits {
 static void add_waits(struct waits *waits, const struct asked *asked)
 {
     if (!asked->offers_newest && asked->waits[0] == 0)
-        return; // An older release knows only of the previous switchover.
-    if (asked->waits_known && (!waits->known || strlen(asked->waits) < strlen(waits->names)))
+        return; // It has not answered, or its release does not know of the pending switchover.
+    if (!waits->known || strlen(asked->waits) < strlen(waits->names))
         memcpy(waits->names, asked->waits, sizeof(waits->names));
-    waits->known |= asked->waits_known;
+    waits->known = true;
 }
 
 static void add_waits_note(struct gr_table *note, const struct waits *waits)

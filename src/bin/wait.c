@@ -124,12 +124,6 @@ static bool is_member_settled(
         return pending(waiting, "%s does not use ring %lld", node, (long long)ring);
     if (!has_value(info, "gramme_store", "ok"))
         return pending(waiting, "the store of %s does not accept writes", node);
-    if (gr_info_field(info, "gramme_transfers_incoming").data == NULL) { // wait-1
-        waiting->code = gr_complain(GR_EXIT_ERROR,
-            "%s does not report its transfers; use the `gramme` command of 0.3.0 with older nodes",
-            node);
-        return false;
-    }
     int64_t transfers = gr_info_number(info, "gramme_transfers_incoming") +
                         gr_info_number(info, "gramme_transfers_outgoing");
     for (enum gr_backlog_kind kind = 0; transfers > 0 && kind < GR_BACKLOG_KINDS; kind++) {

@@ -150,7 +150,7 @@ struct gr_store_body {
     bool is_unchanged; // the key's present value has the same body, and as many bytes after it
 };
 // These two work like gr_store_batch_put. Between them, the caller appends the value to the writer, which saves a
-// copy of it. Release 0.4.0 cannot read a store that has such a value.
+// copy of it.
 struct gr_writer;
 struct gr_writer *gr_store_batch_begin_parts(struct gr_store_batch *batch, struct gr_bytes key);
 void gr_store_batch_end_parts(struct gr_store_batch *batch, struct gr_store_body body);

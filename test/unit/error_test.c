@@ -17,11 +17,21 @@ static bool is_word(const char *text)
     return text[0] != 0;
 }
 
+// The numbers of deleted errors.
+static bool is_reserved(int number)
+{
+    return number == 32 || number == 33 || number == 43;
+}
+
 static void test_all_described(void **state)
 {
     (void)state;
     for (int i = 0; i < GR_ERR_COUNT; i++) {
         const struct gr_err_info *info = gr_err_info((enum gr_err)i);
+        if (is_reserved(i)) {
+            assert_string_equal(info->name, "UNKNOWN");
+            continue;
+        }
         assert_true(is_word(info->name));
         assert_in_range(info->prefix, GR_PREFIX_ERR, GR_PREFIX_COUNT - 1);
         assert_true(info->text[0] != 0);

@@ -561,10 +561,9 @@ static void test_other_versions(void **state)
     static const struct {
         const char *hello, *reason;
     } table[] = {
-        {"Gr\x01\x02\x00\x05\x05",
-            "a node must be upgraded, and a rolling upgrade from 0.1.0 goes through 0.2.0: it uses "
-            "handshake version 5; b supports 6 to 7; the next step after 0.2.0 is 0.3.0"},
-        {"Gr\x01\x02\x00\x09\x08", "b must be upgraded: it supports handshake versions 6 to 7, "
+        {"Gr\x01\x02\x00\x06\x05",
+            "a node must be upgraded: it uses handshake version 6; b supports 7 to 7"},
+        {"Gr\x01\x02\x00\x09\x08", "b must be upgraded: it supports handshake versions 7 to 7, "
                                    "the other node 8 to 9"},
     };
     for (size_t i = 0; i < GR_COUNT(table); i++) {

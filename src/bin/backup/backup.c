@@ -96,8 +96,6 @@ static struct gr_bytes ask_flushes(struct backup *backup, const struct gr_status
     struct gr_bytes digest = {0};
     enum gramme_outcome outcome =
         gr_ask(client, &info, "GR.DUMP", "INFO", (const char *)backup->filter.bucket.data, NULL);
-    if (strcmp(gramme_error_word(client), "ERR") == 0) // release 0.3.0 takes no bucket
-        outcome = gr_ask(client, &info, "GR.DUMP", "INFO", NULL);
     if (outcome == GRAMME_OK && strcmp(gr_ask_text(info, "cluster"), backup->target.id) == 0)
         digest = decimal(backup, gr_ask_number(info, "flushes"));
     gramme_close(client);

@@ -65,10 +65,6 @@ int gr_target_open(struct gr_target *target, const struct gr_options *options)
         return code;
     use_node(target, options->at);
     const struct gr_reply *info = identify(target);
-    if (info == NULL && strstr(gramme_error(target->lane[0].client), "unknown command") != NULL)
-        return gr_report(GR_EXIT_ERROR,
-            "%s runs a release without backup, restore and import; upgrade all members first",
-            options->at);
     if (info == NULL)
         return gr_ask_failed(options, target->lane[0].client, GRAMME_REJECTED);
     target->w = gr_reply_number(info, "w");

@@ -70,8 +70,8 @@ struct gr_target {
     int member_count, next_member;
     char id[33];
     int64_t w, databases, value_max;
-    int64_t pepper_id;           // 0: release 0.3.0
-    int64_t load_elements;       // of one GR.LOAD with several parts; 0: it takes only one
+    int64_t pepper_id;           // equal in clusters whose password hashes are compatible
+    int64_t load_elements;       // of one GR.LOAD with several parts
     struct gr_patterns strict;   // when it was opened
     struct gr_arena arena;       // of `strict`
     int64_t clock_ms;            // the cluster's time minus gr_report_now_ms

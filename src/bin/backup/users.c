@@ -49,9 +49,6 @@ int gr_users_back_up(struct gr_target *target, struct gr_writer *notes)
     bool has_passwords = target->options->passwords;
     char digits[GR_DECIMAL_BYTES];
     const struct gr_reply *list = NULL;
-    if (has_passwords && target->pepper_id == 0)
-        return gr_report(
-            GR_EXIT_ERROR, "--passwords needs release 0.4.0 or later on %s", target->options->at);
     if (has_passwords)
         gr_archive_note_write(notes, GR_WORDS(GR_WORD("pepper_id"),
                                          gr_bytes(digits, gr_decimal(target->pepper_id, digits))));
@@ -172,7 +169,7 @@ int gr_users_restore(struct gr_target *target, const struct gr_archive *archive,
     if (has_hashes && !restore.has_passwords) { // users-1
         restore.refused++;
         gr_report(0,
-            "the passwords were not restored: they need release 0.4.0 or later, and the line `secret` or `pepper` of the old cluster file");
+            "the passwords were not restored: they need the line `secret` or `pepper` of the old cluster file");
     }
     struct user user = {.hashes.count = 2}, last = {0};
     int code = GR_EXIT_OK;

@@ -60,14 +60,10 @@ static void request_page(struct gr_target *target, gr_cursor cursor)
     target->requested = cursor;
 }
 
-// True: the page that has failed is to be requested with another number of replicas.
-static bool changes_quorum(struct gr_target *target)
+// True: the page that has failed is to be requested from fewer replicas.
+static bool lowers_quorum(struct gr_target *target)
 {
     const char *word = gramme_error_word(target->pages.client);
-    if (target->quorum == GR_WALK_NEEDS_ONE && strcmp(word, "ERR") == 0) {
-        target->quorum = GR_WALK_NEEDS_R; // Release 0.4.0 takes no number of replicas.
-        return true;
-    }
     if (target->quorum != GR_WALK_PREFERS_R || strcmp(word, "TRYAGAIN") != 0 ||
         target->failing_since_ms == 0 ||
         gr_report_now_ms() - target->failing_since_ms < target->patience_ms / 2)
@@ -86,7 +82,7 @@ static int receive_page(struct gr_target *target, gr_cursor cursor, const struct
         *ret = gr_pipe_reply(&target->pages);
         if (*ret != NULL && (*ret)->type != GR_REPLY_ERROR)
             break;
-        int code = changes_quorum(target) ? GR_EXIT_OK : gr_target_recover(target, &target->pages);
+        int code = lowers_quorum(target) ? GR_EXIT_OK : gr_target_recover(target, &target->pages);
         if (code != GR_EXIT_OK)
             return code;
     }

@@ -213,8 +213,6 @@ GR_REDIS_RUN(gr_bucket_set)
         gr_props_get(&props, GR_PROP_LAST_WRITE_WINS, false))
         gr_redis_fail(cmd, "ERR allow_mult and last_write_wins cannot both be true: "
                            "last-write-wins keeps no siblings");
-    if (!gr_props_get(&props, GR_PROP_TTL_RENEW, false)) // 0.3.0 could not restore it from a backup
-        props.set &= ~(1u << GR_PROP_TTL_RENEW);
     if (!cmd->failed)
         gr_redis_strict_check(session, cmd);
     if (!cmd->failed && keep(session, cmd, &props))

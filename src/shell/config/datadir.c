@@ -75,7 +75,7 @@ static enum gr_err take_lock(
     return GR_ERR_LOCKED;
 }
 
-// The state is the size of LOCK, which needs no disk space and which older releases ignore.
+// The state is the size of LOCK, which needs no disk space.
 bool gr_datadir_set_in_use(const struct gr_datadir *datadir, bool in_use)
 {
     bool was_in_use = lseek(datadir->lock, 0, SEEK_END) > 0;

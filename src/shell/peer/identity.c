@@ -5,8 +5,7 @@
 #include "shell/inside.h"
 #include "shell/membership/switch.h"
 
-// The highest that this node speaks. As every program speaks one before its own, the setting makes
-// it what a node of the version before is to the others.
+// The highest peer protocol version that this node offers. A lower one postpones the switchover.
 uint8_t gr_identity_version(const struct gr_server *server)
 {
     return (uint8_t)gr_config_number(server->config, GR_SETTING_FRAME_VERSION);
@@ -50,8 +49,7 @@ void gr_identity_fill(
 static const char *const advice[GR_REFUSAL_COUNT] = {
     [GR_REFUSAL_NOT_A_PEER] = "check the addresses in the cluster file",
     [GR_REFUSAL_VERSION] =
-        ("upgrade the older node (from 0.3.0 or earlier, through 0.4.0 and its switchover), or "
-         "remove its frame_version setting"),
+        "upgrade the older node one release at a time, or remove its frame_version setting",
     [GR_REFUSAL_CLUSTER] = "use the same cluster file on both nodes",
     [GR_REFUSAL_PARTITIONS] = "use the same cluster file on both nodes",
     [GR_REFUSAL_ITSELF] = "check the peer addresses in the cluster file",

@@ -47,7 +47,6 @@ enum {
     HEAD_BYTES = 5, // 'G' 'r', type, length of the body
     BODY_BYTES_MAX = GR_HANDSHAKE_BYTES_MAX - HEAD_BYTES,
     MARK_BYTES = 8,
-    MARKS_VERSION = 7, // the first version whose HELLO has marks
     PROOF_BYTES = GR_MAC_BYTES + 8,
     SENT_REASON_BYTES_MAX = 200, // leaves room for "rejected by the peer: "
 };
@@ -229,8 +228,7 @@ static bool parse_hello(struct gr_reader *reader, uint8_t version, struct hello 
     ret->nonce = gr_read_bytes(reader, GR_HANDSHAKE_NONCE_BYTES).data;
     struct gr_bytes name = gr_read_block(reader, GR_NAME_BYTES_MAX);
     ret->called = gr_read_u64(reader);
-    ret->marks = gr_read_bytes(
-        reader, version < MARKS_VERSION ? 0 : (size_t)gr_read_u8(reader) * MARK_BYTES);
+    ret->marks = gr_read_bytes(reader, (size_t)gr_read_u8(reader) * MARK_BYTES);
     if (reader->bad || (!later && !gr_reader_done(reader)) || !is_name(name) ||
         !is_durability(ret->durability) || ret->frame_version_min > ret->frame_version_max)
         return false;
@@ -339,11 +337,9 @@ static bool check_handshake(
     struct gr_handshake *h, uint8_t version, uint8_t version_min, struct gr_writer *out)
 {
     if (version < GR_HANDSHAKE_VERSION_MIN) {
-        // Release 0.1.0 logs only the first 126 bytes of this reason, so the remedy comes first.
         refuse_with(h, GR_REFUSAL_VERSION, out,
-            "a node must be upgraded, and a rolling upgrade from 0.1.0 goes through 0.2.0: it uses "
-            "handshake version %u; %s supports %u to %u; the next step after 0.2.0 is 0.3.0",
-            version, h->self.name, GR_HANDSHAKE_VERSION_MIN, GR_HANDSHAKE_VERSION);
+            "a node must be upgraded: it uses handshake version %u; %s supports %u to %u", version,
+            h->self.name, GR_HANDSHAKE_VERSION_MIN, GR_HANDSHAKE_VERSION);
         return false;
     }
     if (version_min > GR_HANDSHAKE_VERSION) {

@@ -30,7 +30,7 @@
 
 enum {
     GR_HANDSHAKE_VERSION = 7,        // the newest that this program speaks
-    GR_HANDSHAKE_VERSION_MIN = 6,    // the oldest
+    GR_HANDSHAKE_VERSION_MIN = 7,    // the oldest
     GR_HANDSHAKE_BYTES_MAX = 512,    // of one message: what a caller must be able to keep
     GR_HANDSHAKE_REASON_BYTES = 240, // with its end
     GR_HANDSHAKE_NONCE_BYTES = 16,
