@@ -1,4 +1,4 @@
-"""Repair between the releases, and the cluster settings before and after the switchover."""
+"""Repair between the releases, and the cluster settings in a mixed cluster."""
 from __future__ import annotations
 
 import json
@@ -38,16 +38,14 @@ def check_retired_setting(cases: Cases, cluster: Cluster, node: int, what: str) 
 
 
 def check_settings(cases: Cases, cluster: Cluster, node: int, what: str) -> None:
-    """No setting of the release waits for the switchover."""
     at = ("--at", cluster.at(node))
     check_retired_setting(cases, cluster, node, what)
     for name, *values in (("background_bandwidth", "1mb", "off"), ("pr", "1", "0"),
                           ("conditional", "available", "best-effort"), ("http_dialect", "riak", "gramme")):
         runs = [gramme("cluster", "set", name, value, *at) for value in values]
         cases.ok(all(done.returncode == 0 for done in runs), f"{what}: {name} is set and reset", runs)
-    done = gramme("cluster", "set", "n", "3", "w", "3", *at)
-    cases.ok(done.returncode == 1 and "peer protocol version 8" in done.stderr,
-             f"{what}: staging a quorum is refused with the reason", done)
+    runs = [gramme("cluster", *words.split(), *at) for words in ("set n 3 w 3", "cancel")]
+    cases.ok(all(done.returncode == 0 for done in runs), f"{what}: a quorum is staged and discarded", runs)
     gramme("bucket", "set", "db7", "rw", "one", *at).check_returncode()
     cases.eventually(lambda: all(quorum_of_deletes(cluster, each) == 1 for each in cluster.nodes),
                      f"{what}: every node reads a quorum that is spelled as a word")
@@ -117,7 +115,7 @@ def check_plan(cases: Cases, cluster: Cluster, limit: int) -> None:
 
 def check_limit(cases: Cases, cluster: Cluster) -> None:
     limit = 128 << 10
-    cases.eventually(lambda: set_limit(cluster, 1, "128kb") == "", "background_bandwidth is set after the switchover")
+    cases.eventually(lambda: set_limit(cluster, 1, "128kb") == "", "background_bandwidth is set")
     error = set_limit(cluster, 1, "63kb")
     cases.ok("from 64kb" in error and "stall repair" in error, "a useless limit is refused with the reason", error)
     began = time.monotonic()

@@ -1,4 +1,4 @@
-"""Paged keys that the release has written without a bound: in a mixed cluster, and after the switchover."""
+"""Paged keys that the release has written: in a mixed cluster, and after the upgrade."""
 from typing import Any
 
 from lib import Cases
@@ -33,7 +33,7 @@ def are_whole(cases: Cases, cluster: Any, prefix: str, expires: int, what: str) 
                     f"{what}: the release's paged keys have their counts, increments and TTLs through every node")
 
 
-def get_new_guarantees(cases: Cases, cluster: Any, expires: int) -> None:
+def keep_their_guarantees(cases: Cases, cluster: Any, expires: int) -> None:
     with clients_of(cluster, (1, 2, 3)) as (job, other, reader):
         cases.equal(job.write_all([LONG_LIST]), [PAGED_ABOVE + 1], "a long list is accepted")
         job.pipeline(("COPY", f"old:{kind}", f"copy:{kind}") for kind in KINDS)
