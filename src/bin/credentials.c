@@ -12,6 +12,7 @@
 #include <sys/random.h>
 #include <sys/stat.h>
 
+#include "api/text.h"
 #include "bin/ask.h"
 #include "bin/fallback.h"
 #include "shell/config/config.h"
@@ -106,17 +107,32 @@ bool gr_credentials_write(const char *path, const struct gr_options *options, ch
 {
     const char *const value[KEYS] = {
         options->at, options->user, options->password, options->tls_ca};
-    char text[FILE_BYTES_MAX] = "# Credentials for the `gramme` command. Keep this file secret.\n",
-         folder[PATH_MAX];
-    for (int key = 0; key < KEYS; key++)
-        if (value[key] != NULL)
-            snprintf(text + strlen(text), sizeof text - strlen(text), "%s = %s\n", key_name[key],
-                value[key]);
+    for (int key = 0; key < KEYS; key++) {
+        if (value[key] == NULL || strpbrk(value[key], "\r\n") == NULL)
+            continue;
+        snprintf(why, GR_WHY_BYTES, "Cannot write %.300s: the value of %s contains a line break.",
+            path, key_name[key]);
+        return false;
+    }
+    struct gr_writer text;
+    gr_writer_init(&text, FILE_BYTES_MAX);
+    gr_text_add(&text, "# Credentials for the `gramme` command. Keep this file secret.\n");
+    for (int key = 0; key < KEYS; key++) {
+        if (value[key] == NULL)
+            continue;
+        gr_text_print(&text, "%s = ", key_name[key]);
+        gr_lines_write_value(&text, value[key]);
+        gr_text_add(&text, "\n");
+    }
+    gr_assert(!text.bad);
+    char folder[PATH_MAX];
     for (const char *slash = path; (slash = strchr(slash + 1, '/')) != NULL;) {
         snprintf(folder, sizeof folder, "%.*s", (int)(slash - path), path);
         (void)mkdir(folder, 0700); // writing tells what is wrong
     }
-    return gr_file_write(path, text, 0600, why, GR_WHY_BYTES) == GR_OK;
+    enum gr_err err = gr_file_write_bytes(path, gr_writer_bytes(&text), 0600, why, GR_WHY_BYTES);
+    gr_writer_deinit(&text);
+    return err == GR_OK;
 }
 
 void gr_credentials_invent(char ret_password[GR_PASSWORD_BYTES])

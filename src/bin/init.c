@@ -41,15 +41,18 @@ static bool copy_address(
     return gr_config_check_address(announced, text, why, GR_WHY_BYTES) == GR_OK;
 }
 
-// Where there is no cluster file, this node founds a cluster alone.
-static bool find_cluster(struct gr_cluster *ret, char *why)
+// Reads the cluster file, or creates one with this node as the only member. Returns an exit code.
+static int find_cluster(struct gr_cluster *ret)
 {
+    char why[GR_WHY_BYTES];
     const char *path = gr_config_text(&config, GR_SETTING_CLUSTER);
     char machine[GR_NAME_BYTES_MAX + 1] = "", identity[GR_DATADIR_PATH_BYTES];
     enum gr_err err = gr_cluster_read(path, ret, why, GR_WHY_BYTES);
     gr_datadir_file(gr_config_text(&config, GR_SETTING_DATA), "IDENTITY", identity);
+    if (err == GR_OK)
+        return GR_EXIT_OK;
     if (err != GR_ERR_NOT_FOUND || access(identity, F_OK) == 0)
-        return err == GR_OK;
+        return gr_complain(err == GR_ERR_INVALID ? GR_EXIT_USAGE : GR_EXIT_ERROR, "%s", why);
     struct gr_card card = {.weight = (uint32_t)gr_config_number(&config, GR_SETTING_WEIGHT)};
     (void)gethostname(machine, sizeof machine - 1);
     snprintf(card.name, sizeof card.name, "%s", setting(GR_SETTING_NAME, ""));
@@ -58,15 +61,15 @@ static bool find_cluster(struct gr_cluster *ret, char *why)
     snprintf(card.site, sizeof card.site, "%s", setting(GR_SETTING_SITE, ""));
     if (!copy_address(GR_SETTING_ANNOUNCE_PEER, GR_SETTING_PEER, card.peer, why) ||
         !copy_address(GR_SETTING_ANNOUNCE_RESP, GR_SETTING_RESP, card.resp, why))
-        return false;
+        return gr_complain(GR_EXIT_ERROR, "%s", why);
     gr_cluster_make(ret, PARTITIONS, 1, 1, 1, &card, 1);
     if (gr_cluster_write(path, ret, why, GR_WHY_BYTES) != GR_OK)
-        return false;
+        return gr_complain(GR_EXIT_ERROR, "%s", why);
     printf("Created a single-node cluster with member %s: %s\n"
            "  It keeps ONE copy of each key until you add nodes and raise n, r and w. "
            "See `gramme help cluster set`.\n",
         card.name, path);
-    return true;
+    return GR_EXIT_OK;
 }
 
 // The setting that leads to the certificates with which a client can verify this node.
@@ -176,19 +179,21 @@ static int prepare(const char *command, int argc, char **argv)
 int gr_verb_cluster_init(const struct gr_options *options, int argc, char **argv)
 {
     (void)options;
-    char why[GR_WHY_BYTES];
     struct gr_cluster cluster = {0};
     int code = prepare("cluster init", argc, argv);
     if (code != GR_EXIT_OK)
         return code;
     const char *path = gr_config_text(&config, GR_SETTING_CLUSTER);
     bool existed = access(path, F_OK) == 0;
-    if (!find_cluster(&cluster, why))
-        return gr_complain(GR_EXIT_ERROR, "%s", why);
-    if (existed)
+    code = find_cluster(&cluster);
+    if (code == GR_EXIT_OK && existed) {
         printf("The cluster file %s exists; nothing was changed.\n", path);
+        for (uint16_t i = 0; i < cluster.member_count;
+             i++) // the image's entry point reads these lines
+            printf("  member %s %s\n", cluster.member[i].name, cluster.member[i].peer);
+    }
     gr_cluster_deinit(&cluster);
-    return GR_EXIT_OK;
+    return code;
 }
 
 int gr_verb_tls_init(const struct gr_options *options, int argc, char **argv)
@@ -201,9 +206,10 @@ int gr_verb_tls_init(const struct gr_options *options, int argc, char **argv)
     if (code != GR_EXIT_OK)
         return code;
     const char *data = gr_config_text(&config, GR_SETTING_DATA);
-    bool good = find_cluster(&cluster, why) && gr_setup_open(&setup, data, &cluster, why) &&
-                set_up(&setup, why);
+    code = find_cluster(&cluster);
+    if (code == GR_EXIT_OK && !(gr_setup_open(&setup, data, &cluster, why) && set_up(&setup, why)))
+        code = gr_complain(GR_EXIT_ERROR, "%s", why);
     gr_setup_close(&setup);
     gr_cluster_deinit(&cluster);
-    return good ? GR_EXIT_OK : gr_complain(GR_EXIT_ERROR, "%s", why);
+    return code;
 }

@@ -206,9 +206,11 @@ const struct gr_verb gr_verbs[] = {
         "are those of `gramme wait ready`.",
         ASKING, 0, 0, gr_verb_wait},
     {"cluster init", "Create a single-node cluster without TLS", "[--config FILE] [--KEY VALUE]...",
-        "Writes a cluster file with this node as the only member, and N = R = W = 1. It\n"
-        "changes nothing if the node has a cluster file. The node serves loopback clients\n"
-        "without a password. Run `gramme tls init` before it listens on another address.",
+        "Writes a cluster file with this node as the only member, and N = R = W = 1. The\n"
+        "node serves loopback clients without a password. Run `gramme tls init` before it\n"
+        "listens on another address.\n"
+        "\n"
+        "If the node has a cluster file, the command only checks it and lists its members.",
         0, 0, -1, gr_verb_cluster_init},
     {"cluster show", "Show the members and their partitions", "",
         "Prints the node's current ring: each member, the number of partitions it owns,\n"
@@ -470,7 +472,7 @@ const size_t gr_verb_count = GR_COUNT(gr_verbs);
 const struct gr_exit_info gr_exits[GR_EXIT_COUNT] = {
     [GR_EXIT_OK] = {"ok", "The command succeeded."},
     [GR_EXIT_ERROR] = {"error", "The command failed. Standard error gives the cause."},
-    [GR_EXIT_USAGE] = {"usage", "The command line or a setting is invalid."},
+    [GR_EXIT_USAGE] = {"usage", "The command line, a setting or the cluster file is invalid."},
     [GR_EXIT_NOT_FOUND] = {"not found",
         "The key, or the user given to `gramme acl`, does not exist."},
     [GR_EXIT_UNREACHABLE] = {"unreachable",
@@ -536,6 +538,7 @@ const char gr_about_credentials[] =
     "    password = PASSWORD\n"
     "    tls_ca = /var/lib/gramme/ca.pem\n"
     "\n"
+    "The syntax is that of the configuration file, so a value can be quoted.\n"
     "Options override environment variables, and variables override the file. The\n"
     "password in the file is sent only for the user in the file. There is no password\n"
     "option, because other accounts can see a command line. The file is rejected if\n"

@@ -3,13 +3,13 @@
 #include <stdio.h>
 #include <string.h>
 #include <sys/resource.h>
-#include <sys/stat.h>
 #include <unistd.h>
 
 #include "shell/inside.h"
 #include "shell/os/address.h"
 #include "shell/os/log.h"
 #include "shell/server.h"
+#include "wire/peer/join.h"
 
 enum {
     MORE_TABLES = 1 << 16, // that the store keeps open if the limit allows it
@@ -21,6 +21,19 @@ int gr_prepare_complain(int code, const char *why)
 {
     gr_log_fatal(why);
     return code;
+}
+
+// A token can be used only once, so an existing cluster file is checked first.
+static bool has_token_and_invalid_file(const struct gr_config *config, char why[GR_WHY_BYTES])
+{
+    struct gr_cluster cluster;
+    if (!gr_join_token_read(gr_config_text(config, GR_SETTING_JOIN), &(struct gr_join_token){0}))
+        return false;
+    enum gr_err err =
+        gr_cluster_read(gr_config_text(config, GR_SETTING_CLUSTER), &cluster, why, GR_WHY_BYTES);
+    if (err == GR_OK)
+        gr_cluster_deinit(&cluster);
+    return err == GR_ERR_INVALID;
 }
 
 int gr_prepare_settings(struct gr_config *config)
@@ -42,6 +55,8 @@ int gr_prepare_settings(struct gr_config *config)
     }
     bool named = !gr_config_is(config, GR_SETTING_CLUSTER, "");
     gr_config_find_cluster(config);
+    if (has_token_and_invalid_file(config, why))
+        return gr_prepare_complain(GR_SERVER_USAGE, why);
     if (!gr_join_by_token(config, why))
         return gr_prepare_complain(GR_SERVER_FAILED, why);
     if (!named && access(gr_config_text(config, GR_SETTING_CLUSTER), F_OK) != 0)
@@ -56,14 +71,11 @@ int gr_prepare_cluster(struct gr_server *server)
 {
     char why[GR_WHY_BYTES];
     const char *path = gr_config_text(server->config, GR_SETTING_CLUSTER);
-    if (gr_cluster_read(path, &server->cluster, why, sizeof(why)) != GR_OK)
-        return gr_prepare_complain(GR_SERVER_FAILED, why);
-    struct stat about;
-    if (stat(path, &about) == 0 && (about.st_mode & 077) != 0)
-        gr_log(GR_LOG_WARN,
-            "the cluster secret in %s is accessible to other users; restrict the permissions "
-            "with chmod 600",
-            path);
+    enum gr_err err = gr_cluster_read(path, &server->cluster, why, sizeof(why));
+    if (err != GR_OK)
+        return gr_prepare_complain(err == GR_ERR_INVALID ? GR_SERVER_USAGE : GR_SERVER_FAILED, why);
+    if (!gr_cluster_protect(path, why, sizeof why))
+        return gr_prepare_complain(GR_SERVER_USAGE, why);
     gr_secrets_open(server);
     return GR_SERVER_OK;
 }

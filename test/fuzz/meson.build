@@ -13,6 +13,7 @@ fuzzers = [
     ['tls', gr_wire_dep, 300],
     ['user', gr_redis_dep],
     ['authority', gr_shell_dep, 200],
+    ['settings', gr_shell_dep, 2000],
     ['resp', gr_wire_dep],
     ['resp_reply', gr_wire_dep],
     ['redis', gr_redis_dep],

@@ -195,6 +195,10 @@ static void test_refused(void **state)
         {"join", "127.0.0.1:1,"},
         {"join", "127.0.0.1:1 127.0.0.1:2"},
         {"announce_peer", "10.0.0.1"},
+        {"audit_log", "yes"},
+        {"audit_log", "none"},
+        {"cluster", "no"},
+        {"tls_cert", "off"},
         {"data", "~/gramme"},
         {"data", "$HOME/gramme"},
     };
@@ -272,8 +276,11 @@ static void test_as_people_write(void **state)
         {"/srv/n1\t; on the fast disk", "a trailing comment"},
         {"/srv/n1 // on the fast disk", "a trailing comment"},
         {"# none yet", "a comment must be on its own line"},
-        {"\"/srv/n1\"", "quotes"},
-        {"'/srv/n1'", "quotes"},
+        {"\"/srv/n1", "the closing quote is missing"},
+        {"'/srv/n1\"", "the closing quote is missing"},
+        {"\"/srv/n1\"\"", "the closing quote is missing"},
+        {"\"/srv/n1\" # on the fast disk", "text follows the closing quote"},
+        {"\"/srv/\\\"n1\"", "text follows the closing quote"},
         {"\xe2\x80\x9c/srv/n1\xe2\x80\x9d", "quotes"},
         {"/srv/n1;", "a trailing semicolon"},
         {"= /srv/n1", "starts with a second ="},
@@ -288,6 +295,20 @@ static void test_as_people_write(void **state)
         expect_why(path);
         expect_why(":2: data: ");
         expect_why(bad[i].says);
+    }
+}
+
+static void test_quotes(void **state)
+{
+    (void)state;
+    static const char *const good[][2] = {{"\"/a b\"", "/a b"}, {"' /a # b; '", " /a # b; "},
+        {"\"\"", ""}, {"\"\"\"a\"\"\"", "\"a\""}, {"'a''b\"'", "a'b\""}, {"\"a\\\"", "a\\"},
+        {"a\"b\"", "a\"b\""}};
+    for (size_t i = 0; i < GR_COUNT(good); i++) {
+        char text[200];
+        snprintf(text, sizeof text, "data = %s \r\n", good[i][0]);
+        assert_int_equal(read_text(text), GR_OK);
+        assert_string_equal(gr_config_text(&config, GR_SETTING_DATA), good[i][1]);
     }
 }
 
@@ -413,6 +434,7 @@ int main(void)
         cmocka_unit_test(test_refused),
         cmocka_unit_test(test_errors_name_the_line),
         cmocka_unit_test(test_as_people_write),
+        cmocka_unit_test(test_quotes),
         cmocka_unit_test(test_environment),
         cmocka_unit_test(test_strange_variables),
         cmocka_unit_test(test_retired_frame_version),

@@ -184,7 +184,7 @@ static int find_cluster(struct gr_demo *demo, const struct gr_options *options, 
     if (err == GR_ERR_NOT_FOUND)
         return make_cluster(demo, options);
     if (err != GR_OK)
-        return gr_complain(GR_EXIT_ERROR, "%s", why);
+        return gr_complain(err == GR_ERR_INVALID ? GR_EXIT_USAGE : GR_EXIT_ERROR, "%s", why);
     demo->reused = true;
     int code = read_cluster(demo, options);
     if (code != GR_EXIT_OK)

@@ -2,6 +2,8 @@
 //
 //   cluster-1  What is read is whole: every key once, every member well formed and distinct, the
 //       quorums within N, N within the members. A file that is not so is refused with its line.
+//   cluster-2  A node does not use a file that every account can access. Access for a group can be
+//       deliberate, and gets only a warning.
 #include "shell/config/cluster.h"
 
 #include <stdarg.h>
@@ -9,11 +11,13 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/random.h>
+#include <sys/stat.h>
 
 #include "base/bytes.h"
 #include "shell/os/address.h"
 #include "shell/os/file.h"
 #include "shell/os/lines.h"
+#include "shell/os/log.h"
 #include "wire/peer/agreed.h"
 
 enum { FORMAT = 1 };
@@ -138,21 +142,13 @@ static enum gr_err fault(struct parser *parser, const char *format, ...)
     return GR_ERR_INVALID;
 }
 
-static enum gr_err read_address(struct parser *parser, const char *word, char *ret, size_t size)
+// Copies one field of a member line, without its quotes.
+static enum gr_err read_field(struct parser *parser, char *word, char ret[GR_NAME_BYTES_MAX + 1])
 {
-    struct gr_address address;
-    if (strlen(word) >= size || !gr_address_parse(word, &address))
-        return fault(parser,
-            "\"%.70s\" is not a valid address; expected HOST:PORT (such as 127.0.0.1:7390) of "
-            "at most %d bytes",
-            word, GR_NAME_BYTES_MAX);
-    memcpy(ret, word, strlen(word) + 1);
-    return GR_OK;
-}
-
-static enum gr_err read_name(struct parser *parser, const char *word, char *ret, size_t size)
-{
-    if (strlen(word) >= size)
+    const char *reason = gr_lines_read_label(word);
+    if (reason != NULL)
+        return fault(parser, "\"%.70s\": %s", word, reason);
+    if (strlen(word) > GR_NAME_BYTES_MAX)
         return fault(parser, "the name \"%.70s\" is longer than %d bytes", word, GR_NAME_BYTES_MAX);
     for (const char *at = word; *at != '\0'; at++)
         if (*at <= ' ' || *at > '~')
@@ -161,19 +157,38 @@ static enum gr_err read_name(struct parser *parser, const char *word, char *ret,
     return GR_OK;
 }
 
-// One of the words behind a member's addresses.
-static enum gr_err read_label(struct parser *parser, const char *word, struct gr_card *member)
+static enum gr_err read_address(struct parser *parser, char *word, char ret[GR_NAME_BYTES_MAX + 1])
 {
-    uint64_t weight = 0;
-    if (strncmp(word, "site=", 5) == 0)
-        return read_name(parser, word + 5, member->site, sizeof(member->site));
-    if (strncmp(word, "rack=", 5) == 0)
-        return read_name(parser, word + 5, member->rack, sizeof(member->rack));
-    if (strncmp(word, "weight=", 7) != 0)
+    struct gr_address address;
+    if (read_field(parser, word, ret) != GR_OK || !gr_address_parse(ret, &address))
+        return fault(parser,
+            "\"%.70s\" is not a valid address; expected HOST:PORT (such as 127.0.0.1:7390) of "
+            "at most %d bytes",
+            word, GR_NAME_BYTES_MAX);
+    return GR_OK;
+}
+
+// One of the words after a member's addresses. `seen` has a bit for each earlier one.
+static enum gr_err read_option(
+    struct parser *parser, char *word, struct gr_card *member, unsigned *seen)
+{
+    enum { SITE, RACK, WEIGHT };
+    static const struct gr_param names = {GR_PARAM_CHOICES("site rack weight")},
+                                 weights = {GR_PARAM_RANGE(INTEGER, 1, GR_WEIGHT_MAX)};
+    char *equals = strchr(word, '='), text[GR_NAME_BYTES_MAX + 1];
+    int64_t option = 0, weight = 0;
+    if (equals == NULL ||
+        !gr_param_parse_bytes(&names, gr_bytes(word, (size_t)(equals - word)), &option))
         return fault(
             parser, "unknown member option \"%.60s\"; expected site=, rack= or weight=", word);
-    if (!gr_text_parse_number(word + 7, 1, GR_WEIGHT_MAX, &weight))
-        return fault(parser, "weight must be a number from 1 to %d", GR_WEIGHT_MAX);
+    if ((*seen >> option & 1) != 0)
+        return fault(
+            parser, "the member option %s is given twice", gr_param_format(&names, option).text);
+    *seen |= 1U << option;
+    if (option != WEIGHT)
+        return read_field(parser, equals + 1, option == SITE ? member->site : member->rack);
+    if (read_field(parser, equals + 1, text) != GR_OK || !gr_param_parse(&weights, text, &weight))
+        return fault(parser, "weight must be %s", gr_param_allowed(&weights).text);
     member->weight = (uint32_t)weight;
     return GR_OK;
 }
@@ -195,15 +210,18 @@ static enum gr_err read_member(struct parser *parser, char *value)
         return fault(parser, "too many members; the limit is %d", GR_MEMBERS_MAX);
     struct gr_card *member = &parser->member[parser->member_count];
     *member = (struct gr_card){.weight = 1};
-    enum gr_err err = read_name(parser, word[0], member->name, sizeof(member->name));
+    unsigned seen = 0;
+    enum gr_err err = read_field(parser, word[0], member->name);
     if (err == GR_OK)
-        err = read_name(parser, word[1], member->host, sizeof(member->host));
+        err = read_field(parser, word[1], member->host);
+    if (err == GR_OK && (member->name[0] == '\0' || member->host[0] == '\0'))
+        err = fault(parser, "the name and the host of a member must not be empty");
     if (err == GR_OK)
-        err = read_address(parser, word[2], member->peer, sizeof(member->peer));
+        err = read_address(parser, word[2], member->peer);
     if (err == GR_OK)
-        err = read_address(parser, word[3], member->resp, sizeof(member->resp));
+        err = read_address(parser, word[3], member->resp);
     for (size_t i = 4; i < count && err == GR_OK; i++)
-        err = read_label(parser, word[i], member);
+        err = read_option(parser, word[i], member, &seen);
     if (err != GR_OK)
         return err;
     for (uint16_t i = 0; i < parser->member_count; i++) {
@@ -355,6 +373,7 @@ enum gr_err gr_cluster_read(
     enum gr_err err = gr_lines_open(&lines, path, GR_CLUSTER_FILE_BYTES_MAX, ret_why, why_size);
     if (err != GR_OK)
         return err;
+    lines.list_key = "member";
     parser.member = gr_hook_memory(NULL, GR_MEMBERS_MAX * sizeof(*parser.member));
     parser.member_line = gr_hook_memory(NULL, GR_MEMBERS_MAX * sizeof(*parser.member_line));
     err = read_lines(&parser, &lines);
@@ -383,6 +402,26 @@ enum gr_err gr_cluster_read(
     return err;
 }
 
+bool gr_cluster_protect(const char *path, char *ret_why, size_t why_size)
+{
+    struct stat about;
+    if (stat(path, &about) != 0 || !S_ISREG(about.st_mode) || (about.st_mode & 077) == 0)
+        return true;
+    bool is_public = (about.st_mode & 007) != 0; // cluster-2
+    if (is_public && chmod(path, about.st_mode & 0700) == 0) {
+        gr_log(GR_LOG_WARN,
+            "the cluster secret in %s was accessible to all users; the permissions are now restricted",
+            path);
+        return true;
+    }
+    snprintf(ret_why, why_size,
+        "the cluster secret in %.300s is accessible to other users; restrict the permissions with chmod 600",
+        path);
+    if (!is_public)
+        gr_log(GR_LOG_WARN, "%s", ret_why);
+    return !is_public;
+}
+
 // ---- writing ---------------------------------------------------------------------------------
 
 static void print(struct gr_writer *out, const char *format, ...)
@@ -399,10 +438,12 @@ static void print(struct gr_writer *out, const char *format, ...)
     gr_write_bytes(out, gr_bytes(line, (size_t)size));
 }
 
-static void print_label(struct gr_writer *out, const char *name, const char *value)
+static void print_label(struct gr_writer *out, const char *before, const char *label)
 {
-    if (value[0] != '\0')
-        print(out, " %s=%s", name, value);
+    if (label[0] == '\0')
+        return;
+    print(out, "%s", before);
+    gr_lines_write_label(out, label);
 }
 
 static void print_secrets(struct gr_writer *out, const struct gr_cluster *cluster)
@@ -439,9 +480,12 @@ void gr_cluster_print(struct gr_writer *out, const struct gr_cluster *cluster)
     print(out, "# member = name host peer-address redis-address\n");
     for (uint16_t i = 0; i < cluster->member_count; i++) {
         const struct gr_card *member = &cluster->member[i];
-        print(out, "member = %s %s %s %s", member->name, member->host, member->peer, member->resp);
-        print_label(out, "site", member->site);
-        print_label(out, "rack", member->rack);
+        print_label(out, "member = ", member->name);
+        print_label(out, " ", member->host);
+        print_label(out, " ", member->peer);
+        print_label(out, " ", member->resp);
+        print_label(out, " site=", member->site);
+        print_label(out, " rack=", member->rack);
         if (member->weight > 1)
             print(out, " weight=%u", member->weight);
         print(out, "\n");

@@ -48,6 +48,14 @@ static bool is_path(const char *text)
     return strlen(text) < GR_CONFIG_TEXT_MAX && text[0] != '~' && text[0] != '$';
 }
 
+// `audit_log = on` must not create a file named `on`.
+static bool is_file(const char *text)
+{
+    static const struct gr_param switches = {GR_PARAM_CHOICES("yes no true false on off 1 0 none")};
+    int64_t ignored;
+    return is_path(text) && !gr_param_parse(&switches, text, &ignored);
+}
+
 static bool is_address(const char *text)
 {
     struct gr_address address;
@@ -108,6 +116,10 @@ _Static_assert(
 #define PATH                                                                                       \
     TEXT(is_path,                                                                                  \
         "a path of at most 1023 bytes that does not start with ~ or $ (they are not expanded)")
+#define FILE_PATH                                                                                  \
+    TEXT(is_file,                                                                                  \
+        "a path of at most 1023 bytes that does not start with ~ or $ (they are not expanded); for a file with a name such as on, write ./on")
+#define FILE_OR_OFF    FILE_PATH, .has_off = true
 #define ADDRESS        TEXT(is_address, "an address such as 127.0.0.1:7379 or [::1]:7379")
 #define ADDRESS_OR_OFF ADDRESS ", or off", .has_off = true
 #define JOIN_LIST                                                                                  \
@@ -263,6 +275,14 @@ enum gr_err gr_config_read_file(
             snprintf(ret_why, why_size,
                 "%.200s: %s is already set in line %d; remove one of the two lines.", lines.origin,
                 lines.key, line_of[setting]);
+            err = GR_ERR_INVALID;
+            break;
+        }
+        bool is_bare_label =
+            setting >= 0 && settings[setting].is_valid == is_label && !lines.is_quoted;
+        if (is_bare_label && gr_lines_label_fault(lines.value) != NULL) {
+            snprintf(ret_why, why_size, "%.200s: %s: %s.", lines.origin, lines.key,
+                gr_lines_label_fault(lines.value));
             err = GR_ERR_INVALID;
             break;
         }

@@ -15,7 +15,8 @@
 #define GR_SETTINGS(X)                                                                             \
     X(NAME, "name", LABEL, "", "name of this node, unique in the cluster")                         \
     X(DATA, "data", PATH, "", "data directory of this node")                                       \
-    X(CLUSTER, "cluster", PATH, "", "path of the cluster file (default: in the data directory)")   \
+    X(CLUSTER, "cluster", FILE_PATH, "",                                                           \
+        "path of the cluster file (default: in the data directory)")                               \
     X(RESP, "resp", ADDRESS, "127.0.0.1:7379", "listen address for Redis clients")                 \
     X(PEER, "peer", ADDRESS, "127.0.0.1:7390", "listen address for other nodes")                   \
     X(HTTP, "http", ADDRESS_OR_OFF, "127.0.0.1:7370", "listen address for HTTP clients, or off")   \
@@ -35,11 +36,12 @@
     X(INSECURE, "insecure", BOOLEAN, "no", "allow remote connections without TLS or a password")   \
     X(TLS, "tls", CHOICE("auto optional required off"), "auto",                                    \
         "TLS mode: where plaintext connections are accepted")                                      \
-    X(TLS_CERT, "tls_cert", PATH, "", "node certificate from an external CA")                      \
-    X(TLS_KEY, "tls_key", PATH, "", "private key for tls_cert")                                    \
-    X(TLS_CA, "tls_ca", PATH, "", "CAs that issued the other nodes' certificates")                 \
-    X(TLS_CLIENT_PORT_CERT, "tls_client_port_cert", PATH, "", "separate certificate for clients")  \
-    X(TLS_CLIENT_PORT_KEY, "tls_client_port_key", PATH, "",                                        \
+    X(TLS_CERT, "tls_cert", FILE_PATH, "", "node certificate from an external CA")                 \
+    X(TLS_KEY, "tls_key", FILE_PATH, "", "private key for tls_cert")                               \
+    X(TLS_CA, "tls_ca", FILE_PATH, "", "CAs that issued the other nodes' certificates")            \
+    X(TLS_CLIENT_PORT_CERT, "tls_client_port_cert", FILE_PATH, "",                                 \
+        "separate certificate for clients")                                                        \
+    X(TLS_CLIENT_PORT_KEY, "tls_client_port_key", FILE_PATH, "",                                   \
         "private key for tls_client_port_cert")                                                    \
     X(TLS_MIN_VERSION, "tls_min_version", CHOICE("1.2 1.3"), "1.3",                                \
         "oldest TLS version that the client ports accept")                                         \
@@ -47,7 +49,7 @@
         "additional names in the certificate issued by the cluster CA")                            \
     X(TLS_LIFETIME, "tls_lifetime", RANGE(DURATION, 5000, 31536000000), "2160h",                   \
         "lifetime of the certificate issued by the cluster CA")                                    \
-    X(AUDIT_LOG, "audit_log", PATH, "", "file that receives audit events as JSON lines")           \
+    X(AUDIT_LOG, "audit_log", FILE_OR_OFF, "", "file that receives audit events as JSON lines")    \
     X(MAXCLIENTS, "maxclients", RANGE(INTEGER, 1, 1000000), "10000",                               \
         "maximum number of client connections")                                                    \
     X(CACHE, "cache", RANGE(SIZE, 1 << 20, (int64_t)1 << 40), "64mb",                              \
@@ -94,7 +96,7 @@
     X(SLOWLOG_THRESHOLD, "slowlog_threshold", OFF_OR(DURATION, 1, 3600000), "50ms",                \
         "duration from which a command enters the slow log")                                       \
     X(DEMO, "demo", BOOLEAN, "no", "enable GR.LINK, which simulates network partitions")           \
-    X(DEMO_CONTROL, "demo_control", PATH, "", "control socket of the demo that runs this node")
+    X(DEMO_CONTROL, "demo_control", FILE_PATH, "", "control socket of the demo that runs this node")
 
 enum gr_setting {
 #define X(symbol, ...) GR_SETTING_##symbol,

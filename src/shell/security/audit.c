@@ -105,14 +105,14 @@ static void record(
     if (append(path[1], field, false, book == CHANGES) >= FILE_BYTES &&
         rename(path[1], path[0]) != 0) // audit-1
         gr_log(GR_LOG_ERROR, "cannot rename %s: %s", path[1], strerror(errno));
-    if (!gr_config_is(server->config, GR_SETTING_AUDIT_LOG, ""))
+    if (gr_config_number(server->config, GR_SETTING_AUDIT_LOG) != 0)
         (void)append(gr_config_text(server->config, GR_SETTING_AUDIT_LOG), field, true, false);
 }
 
 bool gr_audit_open(const struct gr_server *server, char *why)
 {
     const char *path = gr_config_text(server->config, GR_SETTING_AUDIT_LOG);
-    if (path[0] == 0)
+    if (gr_config_number(server->config, GR_SETTING_AUDIT_LOG) == 0)
         return true;
     int file = open_end(path);
     if (file < 0)

@@ -133,7 +133,8 @@ struct gr_secrets_change gr_secrets_reload(struct gr_server *server)
     }
     const struct gr_secrets *current = &server->cluster.secrets;
     bool changed = !has_all(current, &file.secrets) || !has_all(&file.secrets, current);
-    const char *refusal = objection(server, &file);
+    const char *refusal =
+        gr_cluster_protect(path, why, sizeof why) ? objection(server, &file) : why;
     if (refusal != NULL)
         gr_log(GR_LOG_ERROR, "SIGHUP: cannot use %s: %s. The current secrets remain in use", path,
             refusal);

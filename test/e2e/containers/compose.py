@@ -28,7 +28,8 @@ def three_nodes(cases: Cases, image: Image) -> None:
     again = run(f"{ROOT}/packaging/container/make-secrets", str(secrets), *project["services"])
     cases.ok(again.returncode == 1 and "exists" in again.stderr, "make-secrets replaces no secrets", again.stderr)
     cluster = secrets / "cluster"
-    cluster.write_bytes(b"\xef\xbb\xbf" + cluster.read_bytes().replace(b"\n", b"\r\n").replace(b"member", b"Member"))
+    cluster.write_bytes(b"\xef\xbb\xbf" + cluster.read_bytes().replace(b"\n", b"\r\n").replace(b"member", b"Member")
+                        .replace(b"= n1 ", b'= "n1" '))
     volumes = {name: named_volume(image) for name in project["volumes"]}
 
     def up(first_address: int) -> list[Container]:
@@ -71,17 +72,19 @@ def single_node(cases: Cases, image: Image) -> None:
     def start(address: int, disk: str, mounted: str = "", **env: str) -> Container:
         mounts = {"/var/lib/gramme": disk, "/tmp": volume(0, 0, 0o1777), "/etc/gramme/secrets": volume(0, 0, 0o755)}
         if mounted:
-            Path(mounts["/etc/gramme/secrets"], "password").write_text(mounted)
+            Path(mounts["/etc/gramme/secrets"], "password").write_text(mounted, "utf-8", "surrogateescape")
         return Container(image, f"10.0.0.{address}", env, mounts)
 
     for container, cause in ((start(130, data), "set GRAMME_PASSWORD"),
-                             (start(134, data, '"sesame"\n'), "does not start with a quote"),
-                             (start(135, data, "open\nsesame\n"), "must be one ASCII word"),
+                             (start(134, data, "\udcff\udcfesesame"), "must be one line of UTF-8"),
+                             (start(135, data, "open\nsesame\n"), "must be one line of UTF-8"),
                              (start(131, volume(0, 0, 0o755), GRAMME_PASSWORD="x"), "change the owner of the volume")):
         cases.ok(container.process.wait(WAIT_S) == 2 and cause in container.log.read_text(),
                  f"the image refuses to start, and says: {cause}", container.log.read_text())
     for address, command, wanted in ((132, ("put", "cart", "milk"), "ok\n"), (133, ("get", "cart"), "milk\n")):
-        container = start(address, data, GRAMME_PASSWORD='a "b" # c')
+        password = '"ä" b # c;'  # first from the environment, then from the file
+        container = start(address, data, f"{password}\n") if command[0] == "get" else start(
+            address, data, GRAMME_PASSWORD=password)
         wait_healthy(image, container)
         cases.equal((container.exec("gramme", *command).stdout, container.stop()), (wanted, 0),
                     f"the image alone is a single-node cluster that answers `gramme {command[0]}`")
