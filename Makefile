@@ -42,9 +42,9 @@ docs: build ## update the reference pages that the program generates
 
 fmt: ## format every C file
 	@tools/install-deps lint
-	@clang-format -i $(C_FILES)
+	@clang-format-22 -i $(C_FILES)
 # Comments that it has just broken are aligned by a second pass only.
-	@clang-format -i $(C_FILES)
+	@clang-format-22 -i $(C_FILES)
 
 sim: build ## run SEEDS simulator seeds starting at FIRST, or only SEED=N; MINIMISE=1 shrinks a failure
 	@ninja --quiet -C $(RELEASE) sim/gramme-sim

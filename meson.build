@@ -5,9 +5,8 @@ project(
     'c',
     version: '0.6.0',
     license: 'Apache-2.0',
-    meson_version: '>=0.61.0',
+    meson_version: '>=1.0.0',
     default_options: [
-        'c_std=c17',
         'warning_level=2',
         'buildtype=debugoptimized',
         'b_pie=true',
@@ -17,7 +16,12 @@ project(
 
 cc = meson.get_compiler('c')
 
-add_project_arguments('-D_GNU_SOURCE', language: 'c')
+if not cc.version().version_compare(cc.get_id() == 'clang' ? '>=22' : '>=16')
+    error('Gramme needs GCC 16 or clang 22, and this is', cc.get_id(), cc.version() + '. Set CC to one of them.')
+endif
+
+# The option c_std of Debian 12's Meson does not know C23.
+add_project_arguments('--std=c23', '-D_GNU_SOURCE', language: 'c')
 add_project_arguments(
     cc.get_supported_arguments(
         '-Wshadow',
@@ -32,6 +36,7 @@ add_project_arguments(
         '-fcf-protection',
         '-fvisibility=hidden',
         '-fno-plt',
+        '-fzero-init-padding-bits=unions', # An initializer of one member clears the whole union, as with clang.
         '-mstringop-strategy=libcall', # gcc would clear each request with `rep stos`, which starts slowly
     ),
     language: 'c',

@@ -208,7 +208,7 @@ static void on_reply(struct run *run, const struct gr_result *result)
 static struct stored *find(struct server *server, const struct gr_key *key)
 {
     for (struct gr_map_node *link = gr_map_first(&server->store, key->hash); link != NULL;
-         link = gr_map_again(link)) {
+        link = gr_map_again(link)) {
         struct stored *stored = GR_CONTAINER(link, struct stored, link);
         if (gr_key_equal(&stored->key, key))
             return stored;

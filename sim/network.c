@@ -277,7 +277,7 @@ static void detect_failures(struct sim *sim, int n)
     struct sim_node *host = &sim->node[n];
     for (uint16_t m = 0; host->node != NULL && host->paused_until <= sim->now &&
                          m < gr_node_config(host->node)->ring->member_count;
-         m++) {
+        m++) {
         bool was_down = host->reported_down >> m & 1;
         if (m == n || seems_down(sim, n, m) == was_down)
             continue;

@@ -411,7 +411,7 @@ static bool is_behind_failing_command(const struct sim *sim, const struct sim_op
         behind |= number >= 0 && is_overdue_before(sim, &sim->oracle.op[number], op);
     }
     for (const struct sim_typed_op *other = sim->typed.op; other < sim->typed.op + sim->typed.count;
-         other++)
+        other++)
         behind |=
             has_overdue_request(sim, other, op) || runs_at_coordinator(sim, &other->request, op);
     return behind && is_command(op);

@@ -256,7 +256,7 @@ void sim_serial_check(struct sim *sim)
         sim_oracle_fail(&sim->oracle, "no serial order explains the replies up to operation %d",
             (int)(search->stuck - all->op));
     for (const struct sim_tx_op *op = all->op; op < all->op + all->count && !sim->oracle.failed;
-         op++)
+        op++)
         if (is_quorum_read(op) && !may_see_part(all, op) && !is_serializable(all, search, op))
             sim_oracle_fail(&sim->oracle, "no serial order explains the read of operation %d",
                 (int)(op - all->op));

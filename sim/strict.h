@@ -139,7 +139,7 @@ struct sim_strict {
     struct sim_strict_partition partition[SIM_STRICT_PARTITIONS];
     struct sim_strict_fact {
         uint64_t subject, digest;
-    } * fact; // owned
+    } *fact; // owned
     int fact_count;
     uint64_t ballots;
 };

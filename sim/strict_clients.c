@@ -369,7 +369,7 @@ static void begin_some(struct sim *sim)
     int tag = (int)below(strict, (uint32_t)strict->tags);
     node = strict->home >= 0 && below(strict, 4) > 0 ? strict->home : node;
     for (uint32_t left = below(strict, 4) == 0 ? 3 : 1;
-         left > 0 && strict->open < sim->plan.clients + 5 && may_begin(sim, node); left--) {
+        left > 0 && strict->open < sim->plan.clients + 5 && may_begin(sim, node); left--) {
         struct sim_strict_op op = draw(strict, node, tag);
         (void)begin(sim, &op);
     }

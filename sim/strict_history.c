@@ -196,7 +196,7 @@ static bool find_order(struct search *search, const struct state *state, int fir
     struct entry *candidate[CANDIDATES_MAX], *next = NULL;
     int count = 0;
     for (struct entry *entry = search->entry + first; entry < search->entry + search->count;
-         entry++) {
+        entry++) {
         if (next != NULL && entry->op->began_ns > next->ended_ns)
             break;
         if (entry->is_placed || entry->ended_ns < search->from_ns)

@@ -197,7 +197,7 @@ static void liveness(struct sim *sim)
         if (is_locked) // The key may be overloaded, so the other clients stop.
             strict->count_max = 0;
         for (int64_t end_ns = after_ms(sim, SETTLE_MS);
-             is_locked && err != GR_OK && had_open_op(sim, stopped_ns) && sim->now < end_ns;)
+            is_locked && err != GR_OK && had_open_op(sim, stopped_ns) && sim->now < end_ns;)
             err = insist(sim, node, tag, 0, true);
         sim->report->served += err == GR_OK;
         if (err != GR_OK && rings == sim->ring_count &&

@@ -197,7 +197,7 @@ static unsigned keys_in_use(const struct sim *sim, bool exclusively)
     for (int c = 0; c < sim->plan.clients; c++) {
         struct sim_tx_op *op = sim->transactions.client[c].op;
         for (op = op != NULL ? sim_pipeline_first(op) : NULL; op != NULL;
-             op = sim_pipeline_next(op))
+            op = sim_pipeline_next(op))
             keys |= op->ended == 0 && (op->exclusive || !exclusively) ? op->keys : 0;
     }
     return keys;
@@ -479,7 +479,7 @@ void sim_transactions_act(struct sim *sim, int c)
         return; // a later call of wake has replaced this turn
     if (op != NULL && op->ended == 0 && !is_running(sim, op)) {
         for (struct sim_tx_op *each = sim_pipeline_first(op); each != NULL;
-             each = sim_pipeline_next(each)) {
+            each = sim_pipeline_next(each)) {
             each->outcome = GR_INDETERMINATE;
             each->ended = sim_order(sim);
         }

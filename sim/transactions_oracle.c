@@ -64,7 +64,7 @@ static void check_order(struct sim *sim, const struct sim_tx_op *op, enum sim_tx
 {
     for (const struct sim_tx_op *earlier = op - op->position; earlier < op; earlier++)
         for (const struct sim_tx_step *step = earlier->step; step < earlier->step + earlier->count;
-             step++)
+            step++)
             if (step->state == SIM_ANSWERED && step->written && step->key != key &&
                 writes_of(earlier, 1u << step->key) == 0)
                 sim_oracle_fail(&sim->oracle, "operation %d overtakes operation %d of its pipeline",

@@ -213,9 +213,9 @@ static void burst(struct sim *sim, int node, const struct sim_typed_op *first)
     struct sim_typed *typed = &sim->typed;
     int name = __builtin_ctz(first->names);
     for (int i = 0;
-         i < 3 && sim_node_up(sim, node) && typed->count < part_of(typed, SIM_TYPED_OPS_MAX) &&
-         typed->digits[first->key][name] < part_of(typed, SIM_TYPED_DIGITS);
-         i++) {
+        i < 3 && sim_node_up(sim, node) && typed->count < part_of(typed, SIM_TYPED_OPS_MAX) &&
+        typed->digits[first->key][name] < part_of(typed, SIM_TYPED_DIGITS);
+        i++) {
         typed->op[typed->count] = (struct sim_typed_op){.key = first->key,
             .type = first->type,
             .verb = GR_VERB_ADD,

@@ -6,7 +6,6 @@
 #ifndef GR_SIM_VERDICTS_H
 #define GR_SIM_VERDICTS_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 // Symbol, the least percentage that must be checked, and the operations that are counted.

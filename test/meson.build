@@ -23,7 +23,7 @@ test_env = environment()
 test_env.set('CMOCKA_MESSAGE_OUTPUT', 'TAP')
 test_env.set('UBSAN_OPTIONS', 'print_stacktrace=1')
 # Debian's clang does not bring the symbolizer of the sanitizers; binutils has one that will do.
-if not find_program('llvm-symbolizer', 'llvm-symbolizer-14', required: false).found()
+if not find_program('llvm-symbolizer', 'llvm-symbolizer-22', required: false).found()
     test_env.set('ASAN_SYMBOLIZER_PATH', '/usr/bin/addr2line')
 endif
 

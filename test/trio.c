@@ -36,7 +36,7 @@ static void delay_until(struct waiting *waiting, int64_t ns)
     gr_list_remove(&trio.queue, &waiting->link);
     struct gr_list_node *last = trio.delayed.last, *later = NULL;
     for (struct gr_list_node *at = last; at != NULL && ((struct waiting *)at)->at.ns > ns;
-         at = at->before)
+        at = at->before)
         later = at;
     gr_list_append(&trio.delayed, &waiting->link);
     for (struct gr_list_node *after; later != NULL && later != &waiting->link; later = after) {
@@ -384,7 +384,7 @@ void trio_ring(const char *owners, const char *known_to)
     gr_assert(trio.nodes == TRIO && trio.later_rings < RINGS_MAX);
     struct gr_ring *ring = &trio.later_ring[trio.later_rings];
     const struct gr_ring *before = trio.later_rings++ == 0 ? &trio.ring : ring - 1;
-    uint16_t *owner = gr_arena_array(&trio.arena, uint16_t, (size_t)before->partitions * TRIO);
+    uint16_t *owner = gr_arena_array(&trio.arena, uint16_t, (size_t)before->partitions *TRIO);
     size_t count = strcspn(owners, " "), lists = (strlen(owners) + 1) / (count + 1);
     for (size_t i = 0; i < before->partitions * count; i++)
         owner[i] = (uint16_t)(owners[i / count % lists * (count + 1) + i % count] - 'A');

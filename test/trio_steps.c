@@ -160,7 +160,7 @@ int trio_tell(const struct trio_story *story, size_t count)
     int cases = 0, failed = 0;
     for (const struct trio_story *at = story; at < story + count; at++) {
         for (size_t i = 0;
-             i == 0 || (i <= GR_COUNT(at->notices) && at->notices[i - 1] != GR_CANARY_NONE); i++) {
+            i == 0 || (i <= GR_COUNT(at->notices) && at->notices[i - 1] != GR_CANARY_NONE); i++) {
             enum gr_canary canary = i == 0 ? GR_CANARY_NONE : at->notices[i - 1];
             if (!trio_selects(canary))
                 continue;

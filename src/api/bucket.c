@@ -18,7 +18,7 @@
 #include "wire/resp.h"
 
 enum { FORMAT = 1, PROP_ONES = 255 };
-_Static_assert(GR_PROP_COUNT <= 16, "struct gr_props has 16 bits for them");
+static_assert(GR_PROP_COUNT <= 16, "struct gr_props has 16 bits for them");
 #define TTL_S_MAX UINT32_C(3153600000) // 100 years
 
 static const char *const names[GR_PROP_COUNT] = {"r", "w", "rw", "pr", "pw", "dw", "allow_mult",
@@ -91,7 +91,7 @@ const char *gr_prop_read(struct gr_props *props, enum gr_prop prop, struct gr_by
     else
         return "a number from 1 to the replication factor, or one, quorum, all, local, each or "
                "default";
-    props->ones &= (uint16_t) ~(1U << prop);
+    props->ones &= (uint16_t)~(1U << prop);
     props->ones |= (uint16_t)((unsigned)gr_text_is(text, "one") << prop);
     return NULL;
 }
@@ -230,7 +230,7 @@ void gr_buckets_take(struct gr_buckets *buckets, uint64_t id, struct gr_bytes va
 void gr_buckets_load(struct gr_buckets *buckets, const struct gr_facts *facts)
 {
     for (const struct gr_known *known = NULL;
-         (known = gr_facts_next(facts, GR_FACT_BUCKET, known)) != NULL;)
+        (known = gr_facts_next(facts, GR_FACT_BUCKET, known)) != NULL;)
         gr_buckets_take(buckets, known->key, gr_bytes(known->value, known->size));
 }
 

@@ -49,7 +49,7 @@ const char *gr_pattern_read(struct gr_bytes text, struct gr_bytes *ret_glob)
 {
     static const char *const booleans[] = {
         "", "yes", "no", "on", "off", "0", "1", "none", "null", "all"};
-    _Static_assert(GR_PATTERN_GLOB_BYTES_MAX == 255, "the message names the limit");
+    static_assert(GR_PATTERN_GLOB_BYTES_MAX == 255, "the message names the limit");
     for (size_t i = 0; i < GR_COUNT(booleans); i++) // pattern-3
         if (gr_text_is(text, booleans[i]))
             return "true, false or a key pattern such as 'lock:*'";

@@ -190,7 +190,7 @@ static void write_refusing(struct gr_writer *to, struct gr_bytes list)
         return;
     gr_text_add(to, ", \"strict_refusing\": [");
     for (const char *between = "";
-         list.size > 0 && gr_decimal_read(gr_text_cut(&list, ' '), &number); between = ", ")
+        list.size > 0 && gr_decimal_read(gr_text_cut(&list, ' '), &number); between = ", ")
         gr_text_print(to, "%s%lld", between, (long long)number);
     gr_write_u8(to, ']');
 }

@@ -13,7 +13,7 @@ enum { GR_ARENA_ALIGN = 16 };
 struct gr_arena_block {
     struct gr_arena_block *older;
     size_t capacity;
-    _Alignas(GR_ARENA_ALIGN) uint8_t data[];
+    alignas(GR_ARENA_ALIGN) uint8_t data[];
 };
 
 struct gr_arena {

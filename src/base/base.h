@@ -5,14 +5,13 @@
 #ifndef GR_BASE_BASE_H
 #define GR_BASE_BASE_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 
 // ---- the two hooks -------------------------------------------------------------------------
 
 // Called when an assertion fails; must not return. A node that stops is a fault the design absorbs.
-_Noreturn void gr_hook_panic(const char *file, int line, const char *what);
+[[noreturn]] void gr_hook_panic(const char *file, int line, const char *what);
 
 // One function for all memory: block NULL allocates, bytes 0 frees and returns NULL, anything else
 // resizes. Never returns NULL for bytes > 0: the host panics instead, because every pool and queue
@@ -31,13 +30,12 @@ void *gr_hook_memory(void *block, size_t bytes);
 // A line that must never be reached.
 #define gr_unreachable(what) gr_hook_panic(__FILE__, __LINE__, what)
 
-#define GR_MUST_USE     __attribute__((warn_unused_result))
 #define GR_COUNT(array) (sizeof(array) / sizeof((array)[0]))
 #define GR_MIN(a, b)    ((a) < (b) ? (a) : (b))
 #define GR_MAX(a, b)    ((a) > (b) ? (a) : (b))
 
 // The struct of type `type` whose member `member` is at `pointer`.
-#define GR_CONTAINER(pointer, type, member) ((type *)((char *)(pointer)-offsetof(type, member)))
+#define GR_CONTAINER(pointer, type, member) ((type *)((char *)(pointer) - offsetof(type, member)))
 
 // ---- bytes ---------------------------------------------------------------------------------
 

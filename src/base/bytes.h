@@ -139,7 +139,7 @@ static inline uint8_t *gr_writer_reserve(struct gr_writer *writer, size_t size)
         return gr_writer_grow(writer, size);
     uint8_t *to = writer->data + writer->size;
     if (to == NULL) // lets the compiler drop the caller's test
-        __builtin_unreachable();
+        unreachable();
     return to;
 }
 

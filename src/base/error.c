@@ -132,6 +132,6 @@ const char *gr_prefix_text(enum gr_prefix prefix)
     static const char *const text[] = {"", "ERR ", "TRYAGAIN ", "LOADING ", "BUSY ", "NOTDONE ",
         "STALE ", "INCOMPLETE ", "NOREPLICAS ", "WRONGTYPE ", "BADCONTEXT ", "OOM ", "NOAUTH ",
         "WRONGPASS ", "NOPERM "};
-    _Static_assert(GR_COUNT(text) == GR_PREFIX_COUNT, "every prefix has a text");
+    static_assert(GR_COUNT(text) == GR_PREFIX_COUNT, "every prefix has a text");
     return text[prefix];
 }

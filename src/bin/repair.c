@@ -65,9 +65,9 @@ static void await_answer(const struct gr_options *options, struct gr_status_memb
     struct gramme *client = gr_ask_open(options);
     int count = 0;
     for (bool is_first = true;
-         gr_ask_members(client, member, GR_MEMBERS_MAX, &count) != GRAMME_OK &&
-         !gr_ask_is_permanent(client);
-         is_first = false) {
+        gr_ask_members(client, member, GR_MEMBERS_MAX, &count) != GRAMME_OK &&
+        !gr_ask_is_permanent(client);
+        is_first = false) {
         if (is_first)
             fprintf(stderr, "waiting: %s\n", gramme_error(client));
         nanosleep(&(struct timespec){.tv_sec = 1}, NULL);

@@ -51,7 +51,7 @@ static int repair(const struct gr_options *options, struct gr_writer *list)
     bool is_voting = false;
     int code = survey(options, list, &is_voting);
     for (uint32_t look = 0; code == GR_EXIT_OK && (look == 0 || list->size > 0 || is_voting);
-         look++) {
+        look++) {
         if (look % LOOKS_PER_LINE == 0 && list->size > 0)
             fprintf(stderr, "waiting: these partitions refuse strict keys: %.*s\n", (int)list->size,
                 (const char *)list->data);

@@ -9,10 +9,9 @@
 #include "bin/verb.h"
 #include "shell/server.h"
 
-_Static_assert((int)GR_EXIT_OK == (int)GR_SERVER_OK &&
-                   (int)GR_EXIT_ERROR == (int)GR_SERVER_FAILED &&
-                   (int)GR_EXIT_USAGE == (int)GR_SERVER_USAGE &&
-                   (int)GR_EXIT_REMOVED == (int)GR_SERVER_REMOVED,
+static_assert((int)GR_EXIT_OK == (int)GR_SERVER_OK && (int)GR_EXIT_ERROR == (int)GR_SERVER_FAILED &&
+                  (int)GR_EXIT_USAGE == (int)GR_SERVER_USAGE &&
+                  (int)GR_EXIT_REMOVED == (int)GR_SERVER_REMOVED,
     "the table of exit codes speaks of the server too");
 
 static struct gr_config config;

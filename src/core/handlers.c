@@ -50,7 +50,7 @@ static void no_timer(struct gr_node *node, struct gr_call *call)
     gr_unreachable("this kind of call sets no timer");
 }
 
-_Static_assert(GR_MSG_TYPE_COUNT <= 64, "each message type has a bit in `answers`");
+static_assert(GR_MSG_TYPE_COUNT <= 64, "each message type has a bit in `answers`");
 #define ANSWER(symbol) ((uint64_t)1 << GR_MSG_##symbol)
 #define CALL(symbol, flags, answers, answer, link_down, silence, timer)                            \
     [GR_CALL_##symbol] = {(answers), (answer), (link_down), (silence), (timer)},

@@ -377,12 +377,12 @@ void gr_node_foreground(struct gr_node *node, struct gr_instant since);
 
 // Asked before each piece of background work. If the answer is false, `retry` is set to the time to ask
 // again, unless it is NULL or is set earlier already.
-GR_MUST_USE bool gr_work_admits(struct gr_node *node, enum gr_work work, struct gr_timer *retry);
+[[nodiscard]] bool gr_work_admits(struct gr_node *node, enum gr_work work, struct gr_timer *retry);
 // The same, and a piece that is admitted is charged as one record.
-GR_MUST_USE bool gr_work_begin(struct gr_node *node, enum gr_work work, struct gr_timer *retry);
+[[nodiscard]] bool gr_work_begin(struct gr_node *node, enum gr_work work, struct gr_timer *retry);
 // The same for a page of a scan, which also waits for the pauses of its `kind`. It is charged `cost`.
 // Credit does not pay for that, because the scan may find nothing.
-GR_MUST_USE bool gr_work_begin_scan(struct gr_node *node, enum gr_work work, enum gr_pause kind,
+[[nodiscard]] bool gr_work_begin_scan(struct gr_node *node, enum gr_work work, enum gr_pause kind,
     uint64_t cost, struct gr_timer *retry);
 // See gr_throttle_pay.
 void gr_work_pay(struct gr_node *node, enum gr_work work, uint64_t cost, uint64_t traffic);

@@ -113,7 +113,7 @@ struct gr_node *gr_node_new(const struct gr_node_config *config)
     gr_schedule_add_source(node, next_strict_exchange);
     begin_trees(node);
     for (uint32_t p = 0; config->blank && config->cache_keys_percent > 0 && p < ring->partitions;
-         p++)
+        p++)
         node->partition[p].cached = GR_CACHED_ALL; // cache-3
     gr_holder_count(node);
     // An answer to a call of the run before may come over the new link: its id must name no call.

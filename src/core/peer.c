@@ -90,7 +90,7 @@ struct gr_span gr_node_round_trip(const struct gr_node *node)
     bool is_local = node->config.r == GR_QUORUM_LOCAL && node->config.w == GR_QUORUM_LOCAL;
     int64_t us = 0;
     for (const struct gr_peer *peer = node->peer; peer < node->peer + node->ring->member_count;
-         peer++) {
+        peer++) {
         if (!peer->up || (peer->far && is_local))
             continue;
         uint32_t write_us = shortest_us(node, &peer->latency[GR_ASK_WRITE]);

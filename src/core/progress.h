@@ -36,7 +36,7 @@ struct gr_repair_ask {
 };
 // GR_OK; GR_ERR_NOT_FOUND: there is no such partition; GR_ERR_NOT_OWNER: it is not held here;
 // GR_ERR_INVALID: the node has no anti-entropy; or why the store takes no writes.
-GR_MUST_USE enum gr_err gr_repair_refusal(const struct gr_node *node, uint32_t partition);
+[[nodiscard]] enum gr_err gr_repair_refusal(const struct gr_node *node, uint32_t partition);
 
 // ---- looking: `now` is the host's clock, not before the last step's ---------------------------
 

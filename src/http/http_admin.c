@@ -92,7 +92,7 @@ static void send_status(struct gr_http *http, const struct gr_member_report *rep
     struct gr_status_node *node = gr_arena_array(&http->arena, struct gr_status_node, count);
     int nodes = 0;
     for (; nodes < (int)count && gr_info_member(http->request.kept, nodes, &node[nodes].member);
-         nodes++) {
+        nodes++) {
         const struct gr_reply *reply = NULL;
         node[nodes].error = "the node has left the cluster";
         for (uint32_t i = 0; i < count; i++)

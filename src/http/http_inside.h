@@ -105,7 +105,7 @@ struct gr_http {
     struct gr_writer head, body, output;
     struct gr_http_place {
         uint32_t name, value, end;
-    } * header; // in `head`
+    } *header; // in `head`
     uint32_t header_capacity;
     struct gr_arena arena, reply_arena;
     struct gr_writer text;        // a response body that is being built

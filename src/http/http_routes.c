@@ -235,7 +235,7 @@ static void admin_index(struct gr_http *http)
     if (!gr_http_authorize(http, "PING", NULL, 0))
         return;
     for (const struct gr_http_route *at = gr_http_routes; at < gr_http_routes + gr_http_route_count;
-         at++) {
+        at++) {
         if (at->refusal != NULL)
             continue;
         gr_text_print(&http->text, "%s{\"path\": \"/%s\", \"methods\": \"",

@@ -74,7 +74,7 @@ void gr_redis_declare(struct gr_redis *session, const struct gr_redis_command *c
     if (fits && !tx->block)
         declare_keys(tx, cmd);
     for (const struct gr_list_node *at = tx->first; at != NULL && fits && tx->block;
-         at = at->after) {
+        at = at->after) {
         const struct gr_redis_queued *queued = (const struct gr_redis_queued *)at;
         struct gr_redis_command *inner =
             gr_redis_command_of(session, queued->word, queued->count, true);
@@ -219,7 +219,7 @@ bool gr_redis_gather_units(struct gr_redis *session, uint8_t units_max)
     bool overlaps =
         session->host.agreed(session->host.host, GR_AGREED_WRITE_ORDER) == GR_WRITE_ORDER_OVERLAP;
     for (uint8_t count = 0;
-         count < units_max && count <= all->count + GAP_MAX && keys < KEYS_MAX;) {
+        count < units_max && count <= all->count + GAP_MAX && keys < KEYS_MAX;) {
         if ((all->unit[count++] = read_unit(&reader)) == NULL ||
             !(overlaps || keeps_order(session, &order, reader.cmd)))
             break;

@@ -230,9 +230,9 @@ static struct gr_bytes keep(struct entry *entry, struct gr_bytes text)
 
 static bool is_like(const struct entry *old, const struct entry *new)
 {
-    return old->denial.why == new->denial.why &&strcmp(old->context, new->context) == 0 &&
-           new->at.ms - old->at.ms <=
-               LIKE_MS &&gr_bytes_equal(old->denial.object, new->denial.object) &&
+    return old->denial.why == new->denial.why && strcmp(old->context, new->context) == 0 &&
+           new->at.ms - old->at.ms <= LIKE_MS &&
+           gr_bytes_equal(old->denial.object, new->denial.object) &&
            gr_bytes_equal(old->user, new->user);
 }
 

@@ -28,7 +28,7 @@ struct gr_redis_unsupported {
     struct gr_redis_refusals {
         char name[GR_REDIS_UNSUPPORTED_NAME_BYTES];
         uint64_t count;
-    } * named;
+    } *named;
     uint32_t count, unknown_count; // of `named`; those of them that Redis does not have either
     uint64_t other;                // refusals that have no entry there
     bool has_logged_other;

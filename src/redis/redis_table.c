@@ -629,5 +629,5 @@ const struct gr_redis_spec gr_redis_table[] = {
 };
 // clang-format on
 
-_Static_assert(GR_COUNT(gr_redis_table) <= GR_REDIS_TABLE_MAX, "each command has statistics");
+static_assert(GR_COUNT(gr_redis_table) <= GR_REDIS_TABLE_MAX, "each command has statistics");
 const uint32_t gr_redis_table_count = GR_COUNT(gr_redis_table);

@@ -307,7 +307,7 @@ void gr_roster_init(struct gr_server *server);
 // Behind gr_talks_init and the data directory: reads what was known. On failure ret_why holds one
 // sentence: GR_ERR_NOT_FOUND (no founder, and nobody to join), GR_ERR_INVALID (a setting), or as of
 // gr_facts_read.
-GR_MUST_USE enum gr_err gr_roster_open(struct gr_server *server, char *ret_why, size_t why_size);
+[[nodiscard]] enum gr_err gr_roster_open(struct gr_server *server, char *ret_why, size_t why_size);
 void gr_roster_close(struct gr_server *server);
 void gr_roster_deinit(struct gr_server *server);
 // This node has begun to serve, and can be listed in slot maps.
@@ -337,7 +337,7 @@ uint32_t gr_roster_where(
 void gr_roster_save(struct gr_server *server, uint64_t within_ms);
 
 // The same at once. On failure ret_why holds one sentence.
-GR_MUST_USE enum gr_err gr_roster_save_now(
+[[nodiscard]] enum gr_err gr_roster_save_now(
     struct gr_server *server, char *ret_why, size_t why_size);
 // A setting of the cluster as it is in force, and who has set it (agreed.c).
 void gr_roster_agreed(
@@ -698,7 +698,7 @@ int gr_prepare_address(const struct gr_server *server, enum gr_setting setting,
     const char *member_address, struct gr_addresses *ret);
 // Whether the others can reach this node where its card says that it is, as far as can be told from
 // here. GR_ERR_INVALID: they cannot, and ret_why says why.
-GR_MUST_USE enum gr_err gr_prepare_reach(
+[[nodiscard]] enum gr_err gr_prepare_reach(
     const struct gr_server *server, char *ret_why, size_t why_size);
 // Refuses a join token if the data directory belongs to a single-node cluster.
 int gr_prepare_join(const struct gr_server *server);

@@ -291,7 +291,7 @@ static bool step_ready(struct gr_server *server)
     // A few at least, however long the commit took: what must happen must not starve.
     for (int i = 0; (i < EVENTS_MIN || !is_late(server, server->turn.now)) &&
                     gr_storage_next(server->storage, &event);
-         i++) {
+        i++) {
         gr_turn_step(server, &event);
         any = true;
     }

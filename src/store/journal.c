@@ -229,7 +229,7 @@ void gr_journal_settled(struct gr_journal *journal, struct gr_bytes from, struct
 {
     // Backward, because a removed row leaves the array.
     for (size_t first = position_of(journal, from), end = position_of(journal, to); end > first;
-         end--)
+        end--)
         if (is_dirty(journal->sorted[end - 1]))
             is_whole(journal, journal->sorted[end - 1]);
 }

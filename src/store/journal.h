@@ -63,7 +63,7 @@ struct gr_journal_told {
     uint32_t count, capacity;
 };
 // A row of a journal; GR_ERR_CORRUPT if it is none.
-GR_MUST_USE enum gr_err gr_journal_read(struct gr_journal_told *told, struct gr_bytes value);
+[[nodiscard]] enum gr_err gr_journal_read(struct gr_journal_told *told, struct gr_bytes value);
 
 // The rows as they were last, in the order of their keys.
 struct gr_journal_row {

@@ -34,7 +34,6 @@ gr_store_lib = static_library(
     'gr_store',
     gr_store_sources,
     include_directories: inc,
-    c_args: get_option('b_sanitize') == 'thread' ? ['-DGR_THREAD_SANITIZER'] : [],
     dependencies: gr_store_deps,
 )
 gr_store_dep = declare_dependency(

@@ -5,7 +5,7 @@
 #include "base/error.h"
 
 // As gr_store_rescue, for the engine `rocksdb`.
-GR_MUST_USE enum gr_err gr_rescue_rocksdb(
+[[nodiscard]] enum gr_err gr_rescue_rocksdb(
     const char *dir, const char *copy, char *ret_why, size_t why_size);
 
 #endif

@@ -84,7 +84,7 @@ void gr_rocks_pace_look(struct gr_rocks *rocks);
 
 // rocksdb_batch.c: what is written next, in rocks->scratch.
 void gr_rocks_batch_clear(struct gr_rocks *rocks);
-GR_MUST_USE enum gr_err gr_rocks_batch_fill(
+[[nodiscard]] enum gr_err gr_rocks_batch_fill(
     struct gr_rocks *rocks, const struct gr_store_batch *batch);
 void gr_rocks_put(void *host, struct gr_bytes key, struct gr_bytes value);
 void gr_rocks_remove(void *host, struct gr_bytes key);

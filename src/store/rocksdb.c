@@ -93,7 +93,7 @@ enum gr_err gr_rocks_breaks(struct gr_rocks *rocks, enum gr_err err)
 // Valid on this thread until its next call, whatever others do meanwhile.
 static const char *rocks_trouble(struct gr_store *store)
 {
-    static _Thread_local char shown[GR_ROCKS_TROUBLE_BYTES];
+    static thread_local char shown[GR_ROCKS_TROUBLE_BYTES];
     struct gr_rocks *rocks = (struct gr_rocks *)store;
     pthread_mutex_lock(&rocks->trouble_lock);
     memcpy(shown, rocks->trouble, sizeof(shown));
@@ -371,25 +371,19 @@ static bool is_stopped(struct gr_rocks *rocks)
     return number_of(rocks, "rocksdb.is-write-stopped") != 0;
 }
 
-#ifdef GR_THREAD_SANITIZER // In clang 14, it does not know pthread_mutex_clocklock.
-enum { LOCK_CLOCK = CLOCK_REALTIME };
-#else
-enum { LOCK_CLOCK = CLOCK_MONOTONIC };
-#endif
-
 // False: whoever writes the log's buffer out has it, and its disk takes long.
 static bool lock_log(struct gr_rocks *rocks, bool patient)
 {
     if (patient)
         return pthread_mutex_lock(&rocks->log_lock) == 0;
     struct timespec until;
-    clock_gettime(LOCK_CLOCK, &until);
+    clock_gettime(CLOCK_MONOTONIC, &until);
     until.tv_nsec += LOCK_WAIT_NS;
     until.tv_sec += until.tv_nsec / SECOND_NS;
     until.tv_nsec %= SECOND_NS;
-    if (LOCK_CLOCK == CLOCK_REALTIME)
+    if (CLOCK_MONOTONIC == CLOCK_REALTIME)
         return pthread_mutex_timedlock(&rocks->log_lock, &until) == 0;
-    return pthread_mutex_clocklock(&rocks->log_lock, LOCK_CLOCK, &until) == 0;
+    return pthread_mutex_clocklock(&rocks->log_lock, CLOCK_MONOTONIC, &until) == 0;
 }
 
 // Classifies the result of a flush or a sync of the log. Any failure breaks the store.

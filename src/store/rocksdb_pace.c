@@ -24,7 +24,7 @@ enum {
 };
 
 // Stores of one process share the compaction thread.
-static _Thread_local struct {
+static thread_local struct {
     size_t bytes;
     long preemptions;
     int64_t resumed_ns;

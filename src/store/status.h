@@ -7,7 +7,7 @@
 // `status` is the text that RocksDB's C API gives in place of a code. `incomplete` is what the call
 // at hand means by Incomplete: a write that would have had to wait, or a read whose answer is on
 // disk.
-GR_MUST_USE enum gr_err gr_status_class(const char *status, enum gr_err incomplete);
+[[nodiscard]] enum gr_err gr_status_class(const char *status, enum gr_err incomplete);
 // It says only that the same file has failed another thread, which was told why.
 bool gr_status_is_echo(const char *status);
 

@@ -123,7 +123,7 @@ const struct gr_store_engine *gr_store_engine_named(const char *name);
 // Opens the store in directory `dir` (made, one level, when options->create). On failure *ret_store
 // is untouched and ret_why (why_size bytes, may be NULL) holds one sentence that says what to do.
 // Errors: GR_ERR_NOT_FOUND, GR_ERR_LOCKED, GR_ERR_IO, GR_ERR_NO_SPACE, GR_ERR_CORRUPT.
-GR_MUST_USE enum gr_err gr_store_open(const struct gr_store_engine *engine, const char *dir,
+[[nodiscard]] enum gr_err gr_store_open(const struct gr_store_engine *engine, const char *dir,
     const struct gr_store_options *options, struct gr_store **ret_store, char *ret_why,
     size_t why_size);
 // Closes and frees. Does not sync: what was not synced may be lost.
@@ -132,7 +132,7 @@ void gr_store_close(struct gr_store *store);
 // GR_OK and a value; GR_ERR_NOT_FOUND; GR_ERR_WOULD_BLOCK (cached mode only); GR_ERR_CORRUPT (the
 // bytes are there and wrong: never reported as not found); GR_ERR_IO. *ret_value is untouched on
 // failure.
-GR_MUST_USE enum gr_err gr_store_get(struct gr_store *store, struct gr_bytes key,
+[[nodiscard]] enum gr_err gr_store_get(struct gr_store *store, struct gr_bytes key,
     enum gr_store_read mode, struct gr_store_value *ret_value);
 void gr_store_value_done(struct gr_store *store, struct gr_store_value *value);
 
@@ -179,16 +179,16 @@ bool gr_store_batch_next(
 // engine to catch up with what it was given: GR_ERR_STALLED instead, nothing applied. What was
 // refused so is to be given to gr_store_apply_patiently: an engine that lets so many bytes a second
 // pass may not let anything pass that comes and goes. An empty batch is applied too.
-GR_MUST_USE enum gr_err gr_store_apply(
+[[nodiscard]] enum gr_err gr_store_apply(
     struct gr_store *store, const struct gr_store_batch *batch, uint64_t *ret_number);
 // The same, and waits. GR_ERR_STALLED after a tenth of a second in which nothing may pass at all,
 // so that the caller can look whether it still wants to: call again.
-GR_MUST_USE enum gr_err gr_store_apply_patiently(
+[[nodiscard]] enum gr_err gr_store_apply_patiently(
     struct gr_store *store, const struct gr_store_batch *batch, uint64_t *ret_number);
 
 // Makes every batch applied before the call durable and gives the number of the last of them. Waits
 // for the disk; one call covers all batches before it (group commit).
-GR_MUST_USE enum gr_err gr_store_sync(struct gr_store *store, uint64_t *ret_number);
+[[nodiscard]] enum gr_err gr_store_sync(struct gr_store *store, uint64_t *ret_number);
 
 // How the engine is: GR_OK; GR_ERR_BUSY: it lets less pass than it is given; GR_ERR_STALLED:
 // nothing until it has caught up; or an error of store-5, which it may have met in its own work on
@@ -203,7 +203,7 @@ enum gr_err gr_store_look(struct gr_store *store);
 void gr_store_keep(struct gr_store *store, const char *first);
 // Such rows of keys from <= k < to are shown, as they are now, by snapshots that are taken before
 // the next batch. Fails as gr_store_apply does.
-GR_MUST_USE enum gr_err gr_store_settle(
+[[nodiscard]] enum gr_err gr_store_settle(
     struct gr_store *store, struct gr_bytes from, struct gr_bytes to);
 
 // All zero for an engine without files.
@@ -222,7 +222,7 @@ struct gr_store_snapshot *gr_store_snapshot_open(struct gr_store *store);
 void gr_store_snapshot_close(struct gr_store *store, struct gr_store_snapshot *snapshot);
 // As gr_store_get with GR_STORE_READ_ANY, in the snapshot; the value is given back with
 // gr_store_value_done.
-GR_MUST_USE enum gr_err gr_store_snapshot_get(struct gr_store *store,
+[[nodiscard]] enum gr_err gr_store_snapshot_get(struct gr_store *store,
     struct gr_store_snapshot *snapshot, struct gr_bytes key, struct gr_store_value *ret_value);
 
 // Keys k with from <= k < to in byte order (memcmp, the shorter first). The snapshot must outlive
@@ -235,7 +235,7 @@ struct gr_store_scan *gr_store_range_open(struct gr_store *store,
     struct gr_store_snapshot *snapshot, struct gr_bytes from, struct gr_bytes to, bool reverse);
 // GR_OK and the next pair, valid until the next call; GR_ERR_NOT_FOUND at the end; GR_ERR_CORRUPT
 // or GR_ERR_IO: the scan is over and what was not shown is unknown.
-GR_MUST_USE enum gr_err gr_store_scan_next(
+[[nodiscard]] enum gr_err gr_store_scan_next(
     struct gr_store_scan *scan, struct gr_bytes *ret_key, struct gr_bytes *ret_value);
 // How many tombstones the scan has stepped over. The count is exact if one thread has made all calls
 // of the scan, and has run no other scan meanwhile. It is 0 on a thread that has opened the store or
@@ -245,14 +245,14 @@ void gr_store_scan_close(struct gr_store_scan *scan);
 
 // Writes a consistent copy of the store, as it is now and durable, into directory `dir`, which must
 // not exist. GR_ERR_INVALID if it does.
-GR_MUST_USE enum gr_err gr_store_checkpoint(struct gr_store *store, const char *dir);
+[[nodiscard]] enum gr_err gr_store_checkpoint(struct gr_store *store, const char *dir);
 
 // Makes a store in the directory `copy`, which must not exist, of every file of the damaged store
 // in `dir` that is whole: what to do when that one cannot be opened at all. `dir` is not changed,
 // and its files may be shared. Keys may come back to what they were, or be missing. On failure
 // ret_why holds one sentence: GR_ERR_NOT_FOUND (nothing to rescue), GR_ERR_CORRUPT, GR_ERR_IO,
 // GR_ERR_NO_SPACE.
-GR_MUST_USE enum gr_err gr_store_rescue(const struct gr_store_engine *engine, const char *dir,
+[[nodiscard]] enum gr_err gr_store_rescue(const struct gr_store_engine *engine, const char *dir,
     const char *copy, char *ret_why, size_t why_size);
 
 const char *gr_store_trouble(struct gr_store *store);

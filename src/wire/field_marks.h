@@ -24,7 +24,7 @@ enum {
     // In place of a value's size. The size of the value with its metadata follows.
     WITH_METADATA = GR_VALUE_BYTES_MAX + 2,
 };
-_Static_assert((int)DEFAULT_TTL < (int)GR_HYBRID_FIRST, "a time is no mark");
+static_assert((int)DEFAULT_TTL < (int)GR_HYBRID_FIRST, "a time is no mark");
 
 static inline bool has_more(const struct gr_census *census)
 {

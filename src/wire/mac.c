@@ -44,8 +44,8 @@ void gr_mac(const uint8_t secret[GR_MAC_SECRET_BYTES], const char *label, struct
 void gr_mac_cached(const uint8_t secret[GR_MAC_SECRET_BYTES], const char *label,
     struct gr_bytes message, uint8_t ret_mac[GR_MAC_BYTES])
 {
-    static _Thread_local EVP_MAC_CTX *context;
-    static _Thread_local uint8_t last[GR_MAC_SECRET_BYTES];
+    static thread_local EVP_MAC_CTX *context;
+    static thread_local uint8_t last[GR_MAC_SECRET_BYTES];
     // Before version 3.0.3, OpenSSL computes a wrong MAC unless the secret is set again.
     bool keeps_secret = context != NULL && OpenSSL_version_num() >= 0x30000030 &&
                         gr_mac_equal(secret, last, sizeof last);

@@ -250,6 +250,8 @@ def npm_install():
     for program in ("node", "npm"):
         if not shutil.which(program):
             return f"{program} is not installed"
+    if int(run("node", "-p", "parseInt(process.versions.node)").stdout) < 26:
+        return "Node.js is older than version 26"
     here = os.path.join(os.path.dirname(os.path.abspath(__file__)), "node")
     installed = os.path.join(here, "node_modules", ".package-lock.json")
     lock = open(os.path.join(here, "package-lock.json"))

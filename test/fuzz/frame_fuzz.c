@@ -63,7 +63,7 @@ static void check_turn(struct gr_arena *arena, struct gr_bytes body)
     size_t consumed;
     from = (struct gr_frame_messages){.version = GR_FRAME_VERSION};
     for (struct gr_bytes left = gr_writer_bytes(&one); left.size > 0;
-         left = gr_bytes(left.data + consumed, left.size - consumed)) {
+        left = gr_bytes(left.data + consumed, left.size - consumed)) {
         from = (struct gr_frame_messages){.version = GR_FRAME_VERSION};
         gr_assert(gr_frame_split(left, GR_FRAME_BYTES_MAX, &from.left, &consumed) == GR_OK);
         while (gr_frame_next(&from, arena, &m) == GR_OK)

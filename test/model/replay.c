@@ -50,7 +50,7 @@ static struct {
 static struct gr_arena step; // as long as the event
 static struct gr_writer text;
 
-_Noreturn static void fail(const char *what, const char *detail)
+[[noreturn]] static void fail(const char *what, const char *detail)
 {
     printf("run %" PRIu64 ", line %" PRIu64 ": %s %s\n", run.seed, run.line, what, detail);
     exit(1);
@@ -151,7 +151,7 @@ static struct gr_dot read_dot(const char **at)
         if (shift == 0)
             fail("malformed: a long name:", *at);
         shift -= 8;
-        dot.actor.store |= (uint64_t)(uint8_t) * *at << shift;
+        dot.actor.store |= (uint64_t)(uint8_t)**at << shift;
     }
     expect(at, '.');
     uint64_t epoch = number_of(at);

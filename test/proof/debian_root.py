@@ -41,6 +41,8 @@ def minimal(name: str, suite: str = "bookworm") -> Path:
         shutil.rmtree(partial, ignore_errors=True)
         partial.mkdir(parents=True)
         check(run("debootstrap", "--variant=minbase", suite, str(partial), timeout=1800))
+        with (partial / "etc/apt/sources.list").open("a") as sources:  # as in Debian's installer and images
+            sources.write(f"deb http://deb.debian.org/debian-security {suite}-security main\n")
         partial.rename(base)
     return copy(base, name)
 

@@ -140,8 +140,8 @@ static struct gr_result run_on_copy(struct world *world, const struct replica *r
     struct gr_record seen;
     struct gr_scope scope;
     for (int loads = 0;
-         !gr_working_view(world->node, copy, request, (struct gr_wall){NOW_MS}, &seen, &scope);
-         loads++) {
+        !gr_working_view(world->node, copy, request, (struct gr_wall){NOW_MS}, &seen, &scope);
+        loads++) {
         assert_true(loads < 2);
         struct gr_record read = gr_folder_part(arena, &replica->state, &scope);
         gr_working_load(copy, arena, &read, &scope, true);

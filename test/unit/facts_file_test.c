@@ -107,7 +107,7 @@ static void test_round_trip(void **state)
         uint32_t known = facts.map.count, count = 77;
         // What members said of how they do is not kept.
         for (const struct gr_known *at = NULL;
-             (at = gr_facts_next(&statuses, GR_FACT_STATUS, at)) != NULL;) {
+            (at = gr_facts_next(&statuses, GR_FACT_STATUS, at)) != NULL;) {
             struct gr_fact fact = gr_known_fact(at);
             assert_true(gr_facts_take(&facts, &fact, false));
         }
@@ -190,7 +190,8 @@ static void test_malformed(void **state)
         size_t size;
         bool good;
     } heads[] = {
-        {"\x00\x00\x00\x00", 4, true}, {"\x00\x00\x00\x00\x00", 5, false}, // something left over
+        {"\x00\x00\x00\x00", 4, true},
+        {"\x00\x00\x00\x00\x00", 5, false}, // something left over
         {"\x01\x00\x00\x00\x01\x05\x00\x00\x00\x00\x00\x00\x00\x01\x00", 15, true},
         {"\x02\x00\x00\x00\x01\x05\x00\x00\x00\x00\x00\x00\x00\x01\x00", 15, false}, // one of two
         {"\x01\x00\x00\x00\x00\x05\x00\x00\x00\x00\x00\x00\x00\x01\x00", 15, false}, // kind 0

@@ -27,7 +27,7 @@ static uint32_t count_of(const struct gr_facts *facts)
     uint32_t count = 0;
     for (int kind = 1; kind <= GR_FACT_KINDS; kind++)
         for (const struct gr_known *known = NULL;
-             (known = gr_facts_next(facts, (enum gr_fact_kind)kind, known)) != NULL;)
+            (known = gr_facts_next(facts, (enum gr_fact_kind)kind, known)) != NULL;)
             count++;
     return count;
 }

@@ -110,7 +110,7 @@ static void look_wire(const struct gr_record *r, struct gr_record write)
     gr_field_write_record(&out, &part, false);
     gr_field_out_deinit(&out);
     for (int turn = 0; turn < 8;
-         turn++) { // as it is; where no part may be; with bits that are not as they were
+        turn++) { // as it is; where no part may be; with bits that are not as they were
         struct gr_field_in in;
         if (turn > 1)
             bytes.data[below((uint32_t)bytes.size)] ^= (uint8_t)(1U << below(8));

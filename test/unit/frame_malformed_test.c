@@ -78,7 +78,8 @@ static void test_numbers_out_of_range(void **state)
         {GR_MSG_SCAN, GR_PARTITIONS_MAX, 0, 0, GR_ERR_MALFORMED},
         {GR_MSG_SCAN, 0, GR_CURSOR_END + 1, 0, GR_ERR_MALFORMED},
         {GR_MSG_SCAN, 0, 0, (uint64_t)UINT32_MAX + 1, GR_ERR_MALFORMED},
-        {0, 0, 0, 0, GR_ERR_MALFORMED}, {255, 0, 0, 0, GR_ERR_MALFORMED}, // that is talk
+        {0, 0, 0, 0, GR_ERR_MALFORMED},
+        {255, 0, 0, 0, GR_ERR_MALFORMED}, // that is talk
     };
     struct gr_writer body;
     gr_writer_init(&body, 1 << 20);

@@ -494,8 +494,11 @@ static void test_strangers(void **state)
         size_t size;
         bool refused;
     } table[] = {
-        {"GET / HTTP/1.1\r\n", 16, true}, {"*1\r\n$4\r\nPING\r\n", 14, true},
-        {"\x16\x03\x01", 3, true}, {"G", 1, false}, {"Gr\x01", 3, false},
+        {"GET / HTTP/1.1\r\n", 16, true},
+        {"*1\r\n$4\r\nPING\r\n", 14, true},
+        {"\x16\x03\x01", 3, true},
+        {"G", 1, false},
+        {"Gr\x01", 3, false},
         {"Gr\x01\xfb\x01", 5, false},        // 507 bytes: a message may be as long
         {"Gr\x01\xfc\x01", 5, true},         // 508 may not
         {"Gr\x01\x00\x00", 5, true},         // a HELLO of nothing

@@ -261,7 +261,7 @@ static void demotion_keeps_one_winner(void)
             trio_check(has_one_winner(round++), "one client wins");
         trio_slow(A, healthy);
         for (int64_t end = trio_ms() + RETURN_MS; demotes_anybody() && trio_ms() < end;
-             trio_pass(100))
+            trio_pass(100))
             trio_check(has_one_winner(round++), "one client wins while A returns");
     }
     trio_check(demoted > 0 && !demotes_anybody(), "A was demoted, and has returned");

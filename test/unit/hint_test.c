@@ -416,7 +416,7 @@ static void begin(struct world *world, uint64_t seed, enum gr_canary canary)
     gr_ring_init(&world->ring, 8, 3, member, MEMBERS);
     int count = 0;
     for (size_t i = 0; i < GR_COUNT(name) && count < KEYS;
-         i++) { // keys that this node does not own
+        i++) { // keys that this node does not own
         struct gr_key key = gr_key_make(gr_bytes_text("b"), gr_bytes_text(name[i]));
         uint32_t partition = gr_ring_partition(&world->ring, key.slot);
         if (gr_ring_position(&world->ring, partition, SELF) < 0)

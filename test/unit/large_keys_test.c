@@ -24,7 +24,7 @@ static void repair_one_member(int from, int to)
     uint64_t writes = trio_reached(to, GR_PROBE_PAGES_COLLECTED);
     trio_link(from, to, true);
     for (int ms = 0; ms < REPAIR_MS_MAX && trio_reached(to, GR_PROBE_PAGES_COLLECTED) == writes;
-         ms += 10)
+        ms += 10)
         trio_pass(10);
     trio_link(from, to, false);
     trio_slow(to, (struct trio_slowness){0});

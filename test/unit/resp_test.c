@@ -210,11 +210,11 @@ static void numbers(void **state)
         assert_true(gr_decimal_read(gr_bytes(text, size), &again));
         assert_true(again == values[i]);
     }
-    const char * not [] = {"", "-", "+1", "01", "-0", "1 ", " 1", "1.0", "9223372036854775808",
+    const char *not[] = {"", "-", "+1", "01", "-0", "1 ", " 1", "1.0", "9223372036854775808",
         "-9223372036854775809", "99999999999999999999", "0x1"};
-    for (size_t i = 0; i < GR_COUNT(not ); i++) {
+    for (size_t i = 0; i < GR_COUNT(not); i++) {
         int64_t kept = 77;
-        assert_false(gr_decimal_read(gr_bytes_text(not [i]), &kept));
+        assert_false(gr_decimal_read(gr_bytes_text(not[i]), &kept));
         assert_int_equal(kept, 77);
     }
 }

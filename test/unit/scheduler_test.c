@@ -240,7 +240,7 @@ int main(void)
     int count = 0, failed = 0;
     for (size_t i = 0; i < GR_COUNT(cases); i++) {
         for (size_t k = 0; k < GR_COUNT(cases[i].mutation) && (k == 0 || cases[i].mutation[k] != 0);
-             k++) {
+            k++) {
             model_reset(cases[i].mutation[k]);
             bool passes = cases[i].holds() == (k == 0);
             failed += !passes;

@@ -51,7 +51,7 @@ static uint64_t run(int ms, struct load load)
         for (int work = 0; work < GR_WORK_CLASSES; work++)
             for (int k = 0; (load.classes >> work & 1) && k < MACHINE_SLICES &&
                             gr_throttle_admits(&throttle, now, work);
-                 k++, last++, done[work]++)
+                k++, last++, done[work]++)
                 gr_throttle_pay(&throttle, now, work, GR_SLICE_BYTES, GR_SLICE_BYTES);
         all += last;
     }

@@ -366,7 +366,7 @@ static void test_gap(void **state)
     // A clock row and a record are in ranges that cannot be read.
     uint32_t gaps = 0;
     for (char before = 0; gr_store_scan_next(scan, &key, &value) == GR_OK;
-         before = (char)key.data[0]) {
+        before = (char)key.data[0]) {
         bool first = (char)key.data[0] != before;
         if (first && (key.data[0] == GR_DISK_CLOCK || key.data[0] == GR_DISK_RECORD)) {
             skipped = gr_arena_copy(&world->arena, key);

@@ -17,8 +17,7 @@ enum { BUFFER_BYTES = 1 << 20, BUFFER_BYTES_MAX = 1 << 30, REDIS_DATABASES = 16 
 // The numbers of a checkpoint.
 enum { POSITION, SIZE, CHECKSUM, KEYS, EXPIRED, SKIPPED, SIBLINGS, METADATA };
 
-struct export
-{
+struct export {
     const struct gr_options *options;
     bool is_rdb, skips_buckets, has_warned;
     struct gr_filter filter;

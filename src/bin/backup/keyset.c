@@ -9,7 +9,7 @@ static size_t size_of(const struct gr_key *key)
 struct gr_keyset_item *gr_keyset_find(const struct gr_keyset *set, const struct gr_key *key)
 {
     for (struct gr_map_node *at = gr_map_first(&set->map, key->hash); at != NULL;
-         at = gr_map_again(at))
+        at = gr_map_again(at))
         if (gr_key_equal(&((struct gr_keyset_item *)at)->key, key))
             return (struct gr_keyset_item *)at;
     return NULL;

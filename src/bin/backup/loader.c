@@ -227,7 +227,7 @@ int gr_loader_save(struct gr_loader *loader, struct gr_checkpoint *checkpoint, u
 
 uint64_t gr_loader_resume(struct gr_loader *loader, const struct gr_checkpoint *checkpoint)
 {
-    _Static_assert(sizeof loader->totals < sizeof checkpoint->number, "the totals fit");
+    static_assert(sizeof loader->totals < sizeof checkpoint->number, "the totals fit");
     memcpy(&loader->totals, &checkpoint->number[1], sizeof loader->totals);
     return checkpoint->number[0];
 }

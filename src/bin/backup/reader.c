@@ -37,7 +37,7 @@ struct gr_bytes gr_backup_note(const struct gr_archive *archive, const char *nam
     struct gr_arena arena = {0};
     struct gr_bytes found = {0};
     for (struct gr_archive_note note;
-         found.data == NULL && gr_archive_note_read(&in, &arena, &note);)
+        found.data == NULL && gr_archive_note_read(&in, &arena, &note);)
         if (note.count > 1 && gr_bytes_equal(note.word[0], gr_bytes_text(name)))
             found = note.word[1];
     gr_arena_deinit(&arena);

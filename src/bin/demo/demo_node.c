@@ -47,7 +47,7 @@ static const char *own_path(char ret_path[GR_DEMO_PATH_MAX])
 }
 
 // In the child: becomes the server, or ends with 127.
-_Noreturn static void become_server(
+[[noreturn]] static void become_server(
     const struct gr_demo *demo, int i, pid_t parent, int out, int log)
 {
     const struct gr_card *member = &demo->member[i];

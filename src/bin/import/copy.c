@@ -230,7 +230,7 @@ static int read_collection(struct gr_importer *importer, struct gr_pipe *extra, 
 {
     bool is_list = plan->key.type == GR_TYPE_LIST;
     for (int64_t index = plan->page_items; is_list || reply->count == 2;
-         index += plan->page_items) {
+        index += plan->page_items) {
         const struct gr_reply *list = is_list ? reply : &reply->value[1];
         char cursor[32] = "0";
         if (!is_list)
@@ -305,7 +305,7 @@ static uint32_t count_next(const struct plan *plan, uint32_t left)
 {
     uint32_t count = 1;
     for (int64_t bytes = plan->bytes;
-         count < left && bytes + plan[count].bytes <= GR_SOURCE_BYTES_MAX; count++)
+        count < left && bytes + plan[count].bytes <= GR_SOURCE_BYTES_MAX; count++)
         bytes += plan[count].bytes;
     return count;
 }

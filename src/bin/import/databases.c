@@ -6,7 +6,7 @@
 //       that the source uses, because other applications may have moved in since.
 #include "bin/import/import.h"
 
-_Static_assert(GR_DATABASES_MAX <= 64 * GR_CHECKPOINT_NUMBERS, "a checkpoint has a bit for each");
+static_assert(GR_DATABASES_MAX <= 64 * GR_CHECKPOINT_NUMBERS, "a checkpoint has a bit for each");
 
 static bool is_filled(const struct gr_importer *importer, uint16_t database)
 {

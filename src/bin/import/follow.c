@@ -44,7 +44,7 @@ static int copy_dirty(struct gr_source *source)
     int code = GR_EXIT_OK;
     gr_stream_poll(source);
     for (struct gr_shard *shard = source->shard; shard < shards_end(source) && code == GR_EXIT_OK;
-         shard++) {
+        shard++) {
         struct gr_keyset batch = {0};
         struct gr_keyset_item *item;
         while (batch.order.count < GR_COPY_KEYS_MAX &&
@@ -221,7 +221,7 @@ static int begin(struct follow *follow)
     if (code == GR_EXIT_OK && !is_resumed) // without a replication id, so a resumed run compares
         note_progress(source, true);
     for (struct gr_shard *shard = source->shard; shard < shards_end(source) && code == GR_EXIT_OK;
-         shard++)
+        shard++)
         code = start_stream(source, shard, start);
     if (code != GR_EXIT_OK && start == LOADS && importer->stopped > 0 &&
         importer->loader.totals.written == 0) { // follow-5
@@ -252,7 +252,7 @@ static int step(struct follow *follow)
     struct gr_source *source = follow->source;
     int code = GR_EXIT_OK;
     for (struct gr_shard *shard = source->shard; shard < shards_end(source) && code == GR_EXIT_OK;
-         shard++)
+        shard++)
         if (!gr_pipe_is_connected(&shard->stream))
             code = reconnect(source, shard);
     if (code == GR_EXIT_OK)
@@ -345,7 +345,7 @@ static int copy_backlog(struct gr_source *source)
 {
     int code = GR_EXIT_OK;
     for (uint64_t left = backlog_of(source) / GR_COPY_KEYS_MAX + 1; code == GR_EXIT_OK && left > 0;
-         left--)
+        left--)
         code = copy_dirty(source);
     return code;
 }

@@ -62,7 +62,7 @@ int gr_health_check(struct gr_source *source)
 int gr_health_begin(struct gr_source *source)
 {
     for (struct gr_shard *shard = source->shard; shard < source->shard + source->shard_count;
-         shard++) {
+        shard++) {
         struct gr_health health;
         if (!gr_health_read(shard, &health))
             return gr_source_failed(&shard->extra);
@@ -75,7 +75,7 @@ int gr_health_begin(struct gr_source *source)
 void gr_health_report_evictions(struct gr_source *source)
 {
     for (struct gr_shard *shard = source->shard; shard < source->shard + source->shard_count;
-         shard++) {
+        shard++) {
         struct gr_health health;
         if (shard->history == 0 || !gr_pipe_is_connected(&shard->extra) ||
             !gr_health_read(shard, &health))
@@ -138,7 +138,7 @@ static int count_shard(
         counts->with_ttl[database] += cut_number(&line);
     }
     for (int64_t database = 0;
-         database < GR_DATABASES_MAX && !is_listed[0] && gr_pipe_is_connected(pipe); database++)
+        database < GR_DATABASES_MAX && !is_listed[0] && gr_pipe_is_connected(pipe); database++)
         if (!is_listed[database] && is_selected(source, database) &&
             !add_size(pipe, database, counts))
             break;

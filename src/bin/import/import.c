@@ -7,7 +7,7 @@ static int spool(struct gr_infile *pipe, struct gr_infile *ret)
     uint8_t piece[64 << 10];
     int code = gr_infile_temporary(ret, pipe->name);
     for (size_t size;
-         code == GR_EXIT_OK && (size = pipe->input.read(pipe, piece, sizeof piece)) > 0;)
+        code == GR_EXIT_OK && (size = pipe->input.read(pipe, piece, sizeof piece)) > 0;)
         code = gr_infile_append(ret, gr_bytes(piece, size));
     return code == GR_EXIT_OK && pipe->error != 0 ? gr_infile_refuse(pipe, "") : code;
 }

@@ -21,7 +21,7 @@ static bool copy_page(const struct gr_patch *patch, struct gr_keyset *names, str
     size_t adds = 2, removes = 2;
     int64_t count = 0;
     for (; count < GR_MIN(patch->page_items, (int64_t)NAMES_MAX) && names->order.count > 0;
-         count++) {
+        count++) {
         struct gr_keyset_item *next = gr_keyset_next(names, NULL);
         name[count] = gr_arena_copy(arena, next->key.key);
         gr_keyset_remove(names, next);
@@ -95,7 +95,7 @@ static bool patch_named(const struct gr_patch *patch)
     struct gr_keyset names = {0};
     int64_t surplus = 0;
     for (struct gr_reader in = gr_reader_of(gr_bytes(patch->item->data, patch->item->data_size));
-         gr_reader_left(&in) > 0;)
+        gr_reader_left(&in) > 0;)
         (void)gr_keyset_add(&names, GR_WORD("-"), gr_read_bytes(&in, gr_read_u32(&in)));
     if (!copy_elements(patch, &names) || !count_surplus(patch, &surplus) ||
         !trim(patch, "ZRANGE", &surplus) || !trim(patch, "ZREVRANGE", &surplus))

@@ -43,7 +43,7 @@ static int64_t count_equal(
     int64_t count = 0;
     for (; at_a >= 0 && at_a < a->count && at_b >= 0 && at_b < b->count &&
            gr_bytes_equal(a->value[at_a], b->value[at_b]);
-         at_a += step, at_b += step)
+        at_a += step, at_b += step)
         count++;
     return count;
 }
@@ -68,8 +68,8 @@ static bool push(const struct gr_patch *patch, const struct list *list, int64_t 
     while (at >= 0 && at < list->count) {
         size_t count = 2;
         for (size_t bytes = 0;
-             at >= 0 && at < list->count && count < GR_COUNT(word) && bytes < GR_PART_BYTES;
-             at += step) {
+            at >= 0 && at < list->count && count < GR_COUNT(word) && bytes < GR_PART_BYTES;
+            at += step) {
             word[count++] = list->value[at];
             bytes += list->value[at].size;
         }

@@ -147,7 +147,7 @@ static void choose_certified_name(struct gr_source *source, struct gr_shard *sha
         announced != NULL ? announced->text : GR_WORD(""), GR_WORD(url_host)};
     for (size_t i = 0; i < GR_COUNT(names) && !gr_pipe_connect(&shard->extra) &&
                        strcmp(gramme_error_word(shard->extra.client), "TLS") == 0;
-         i++) {
+        i++) {
         if (names[i].size == 0 ||
             names[i].data[0] == 0) // an empty name would match every certificate
             continue;
@@ -195,7 +195,7 @@ static int read_slots(
     if (slots == NULL)
         return gr_source_failed(pipe);
     for (const struct gr_reply *range = slots->value; range < slots->value + slots->count;
-         range++) {
+        range++) {
         char address[GR_CLIENT_ADDRESS_BYTES];
         if (range->count < 3 || range->value[2].count < 2 || range->value[0].integer < 0 ||
             range->value[1].integer >= GR_SLOTS)
@@ -211,7 +211,7 @@ static int read_slots(
             choose_certified_name(
                 source, &source->shard[shard], &range->value[2], pipe->client->host);
         for (int64_t slot = range->value[0].integer; slot <= range->value[1].integer;
-             slot++, covered++) {
+            slot++, covered++) {
             *ret_digest += gr_hash64(GR_WORD(address), (uint64_t)slot);
             if (adds)
                 source->owner[slot] = shard;
@@ -228,7 +228,7 @@ int gr_source_check_slots(struct gr_source *source)
     int code = source->owner == NULL ? GR_EXIT_OK
                                      : read_slots(source, &source->shard->extra, false, &digest);
     for (uint16_t i = 0; source->owner != NULL && code == GR_EXIT_OK && i < source->shard_count;
-         i++) {
+        i++) {
         struct gr_pipe *pipe = &source->shard[i].extra;
         const struct gr_reply *nodes =
             gr_pipe_call(pipe, GR_WORDS(GR_WORD("CLUSTER"), GR_WORD("NODES")));

@@ -141,7 +141,7 @@ static void mark_names(struct gr_source *source, struct gr_shard *shard, struct 
     struct gr_keyset_item *item =
         add_dirty(source, shard, shard->read.database, key, GR_COPY_ELEMENTS);
     for (ptrdiff_t i = 0; item != NULL && item->flags == GR_COPY_ELEMENTS && i < end - first;
-         i += step) {
+        i += step) {
         uint32_t size = htole32((uint32_t)first[i].size);
         gr_keyset_append(&shard->dirty, item, gr_bytes(&size, sizeof size));
         gr_keyset_append(&shard->dirty, item, first[i]);
@@ -262,7 +262,7 @@ void gr_stream_poll(void *host)
     struct gr_source *source = host;
     int64_t now = gr_report_now_ms();
     for (struct gr_shard *shard = source->shard; shard < source->shard + source->shard_count;
-         shard++) {
+        shard++) {
         char digits[GR_DECIMAL_BYTES];
         if (shard->heard_ms == 0 || !gr_pipe_is_connected(&shard->stream))
             continue;

@@ -102,7 +102,7 @@ static int on_page(void *host, struct gr_shard *shard, struct gr_keyset *keys)
     struct verify *verify = host;
     int code = GR_EXIT_OK;
     for (const struct gr_keyset_item *at = NULL;
-         code == GR_EXIT_OK && (at = gr_keyset_next(keys, at)) != NULL;)
+        code == GR_EXIT_OK && (at = gr_keyset_next(keys, at)) != NULL;)
         code = has_enough(verify) ? ENOUGH : look_up(verify, shard, &at->key);
     gr_stream_poll(verify->comparison->source);
     return code;
@@ -152,7 +152,7 @@ static void find_absent_databases(struct verify *verify)
     struct gr_pipe *pipe = &verify->comparison->source->shard->extra;
     for (int64_t i = 1; i < GR_MIN(importer->target.databases, (int64_t)GR_DATABASES_MAX) &&
                         importer->filter.bucket.size == 0;
-         i++)
+        i++)
         verify->is_absent[i] =
             gr_pipe_call(pipe, GR_WORDS(GR_WORD("SELECT"), GR_NUMBER_WORD(i))) == NULL &&
             strcmp(gramme_error_word(pipe->client), "ERR") == 0;

@@ -66,7 +66,7 @@ bool gr_decide_skips_values(const struct gr_request *request);
 // decide-7. It deletes the key, or elements that it names.
 bool gr_decide_removes(const struct gr_request *request);
 // For edit.c: the error of a command whose check of the collection's size has that result.
-GR_MUST_USE enum gr_err gr_decide_limit(struct gr_decision *decision, enum gr_err err);
+[[nodiscard]] enum gr_err gr_decide_limit(struct gr_decision *decision, enum gr_err err);
 // The key exists, or an expired value hides a live sibling.
 static inline bool gr_decide_has_value(const struct gr_decision *d)
 {
@@ -81,7 +81,7 @@ void gr_decide(struct gr_node *node, struct gr_decision *decision);
 bool gr_default_ttl_applies(const struct gr_node *node, const struct gr_decision *d);
 void gr_default_ttl_add(struct gr_node *node, struct gr_decision *d);
 // For decide.c: INSERT, REMOVE and POP; and EXPIRE and PERSIST of a collection.
-GR_MUST_USE enum gr_err gr_edit(
+[[nodiscard]] enum gr_err gr_edit(
     struct gr_node *node, struct gr_decision *decision, const struct gr_origin *origin);
 
 // ---- degraded.c --------------------------------------------------------------------------------
@@ -101,7 +101,7 @@ struct gr_request gr_edit_pushes(struct gr_node *node, struct gr_decision *decis
 // The size of the elements that the command of a push will add with its later batches.
 uint64_t gr_edit_bytes_ahead(const struct gr_request *request);
 // Checks an ADD to a sorted set, and sets result.old_value. *ret_allowed: its conditions hold.
-GR_MUST_USE enum gr_err gr_edit_score_increment(
+[[nodiscard]] enum gr_err gr_edit_score_increment(
     struct gr_node *node, struct gr_decision *decision, bool *ret_allowed);
 
 // ---- abandoned.c -----------------------------------------------------------------------------
@@ -125,7 +125,7 @@ void gr_solo_timer(struct gr_node *node, struct gr_call *call);
 
 // ---- restore.c ------------------------------------------------------------------------------
 
-GR_MUST_USE enum gr_err gr_restore_decide(struct gr_node *node, struct gr_decision *decision);
+[[nodiscard]] enum gr_err gr_restore_decide(struct gr_node *node, struct gr_decision *decision);
 // restore-5. The marker of an unfinished restore, or NULL.
 const struct gr_sibling *gr_restore_marker(const struct gr_record *seen);
 
@@ -197,7 +197,7 @@ void gr_strict_search_aim(
 bool gr_strict_search_goes_on(struct gr_node *node, struct gr_strict_search *search,
     struct gr_command *command, uint16_t member, const struct gr_result *result);
 // No voter is left. With GR_OK, all are tried again at *ret_at.
-GR_MUST_USE enum gr_err gr_strict_search_again(struct gr_node *node,
+[[nodiscard]] enum gr_err gr_strict_search_again(struct gr_node *node,
     struct gr_strict_search *search, const struct gr_call *route, struct gr_command *command,
     struct gr_instant *ret_at);
 

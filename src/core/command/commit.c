@@ -121,7 +121,7 @@ static void send_key(struct gr_node *node, struct gr_transaction *tx, struct gr_
     gr_assert(key->in_dirty.in || (key->locked && tx->round == GR_ROUND_RELEASE)); // commit-4
     uint32_t parts = 1;
     for (const struct gr_used_key *other = key->next_part;
-         other != NULL && other != key && key->in_dirty.in; other = other->next_part)
+        other != NULL && other != key && key->in_dirty.in; other = other->next_part)
         parts++;
     for (uint32_t i = 0; i < parts; i++, key = key->next_part)
         send_part(node, tx, key, parts);

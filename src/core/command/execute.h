@@ -92,7 +92,7 @@ bool gr_task_may_coordinate(
 // True if the task needs a lock that it should already have, and that lock is lost.
 bool gr_task_has_lost_lock(struct gr_node *node, const struct gr_task *task);
 // GR_OK if the task can use this node's replica now.
-GR_MUST_USE enum gr_err gr_task_check(struct gr_node *node, const struct gr_task *task);
+[[nodiscard]] enum gr_err gr_task_check(struct gr_node *node, const struct gr_task *task);
 // route-6. The sender and this node are two replicas that a quorum read would count.
 bool gr_task_is_quorum_with_sender(const struct gr_node *node, const struct gr_task *task);
 // execute-10.

@@ -238,7 +238,7 @@ void gr_group_timer(struct gr_node *node, struct gr_call *call)
     group->current = group->attempts.first;
     group->closes.ns = node->now.ns + call->timeout.ns / TURNS_SHARE;
     for (struct gr_list_node *at = group->current->after;
-         at != NULL && !GR_RULE(node, GROUP_INTERLEAVES); at = at->after) {
+        at != NULL && !GR_RULE(node, GROUP_INTERLEAVES); at = at->after) {
         struct waiting *first = (struct waiting *)gr_list_take(&((struct attempt *)at)->requests);
         run_step(node, (struct attempt *)at, &first->asker, first->request);
     }

@@ -148,7 +148,7 @@ static void load_next(
     if (tx->weight >= WEIGHT_MAX)
         group->next_key = NULL;
     for (; group->next_key != NULL && group->loading < window;
-         group->next_key = group->next_key->after) {
+        group->next_key = group->next_key->after) {
         const struct declared *key = (struct declared *)group->next_key;
         if (group->stage == GR_GROUP_LOCKS)
             load(node, group, key, key->scope);

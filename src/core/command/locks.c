@@ -30,7 +30,7 @@ static uint64_t hash_of(const struct gr_lock_owner *owner)
 static struct holder *find(struct gr_node *node, const struct gr_lock_owner *owner)
 {
     for (struct gr_map_node *link = gr_map_first(&node->lock_holders, hash_of(owner)); link != NULL;
-         link = gr_map_again(link)) {
+        link = gr_map_again(link)) {
         struct holder *holder = GR_CONTAINER(link, struct holder, by_owner);
         if (holder->owner.member == owner->member)
             return holder;

@@ -115,7 +115,7 @@ static enum gr_err check(
     enum gr_err err = GR_OK;
     *ret_weight = 0;
     for (struct gr_strict_task *part = part_of(parts->first); part != NULL;
-         part = part_of(part->task.link.after)) {
+        part = part_of(part->task.link.after)) {
         const struct gr_key *key = &part->task.command.request.key;
         const struct gr_record *draft = &part->task.command.draft;
         if (!gr_strict_task_has_lock(node, part, term) || gr_latch_find(node, key)->is_agreeing)
@@ -151,7 +151,7 @@ static void commit(struct gr_node *node, struct gr_strict_task *first)
             gr_strict_task_write(node, part, term, draft);
     }
     for (part = part_of(parts.first); part != NULL && weight > 0;
-         part = part_of(part->task.link.after))
+        part = part_of(part->task.link.after))
         gr_strict_task_reply(node, part, term, true);
     while ((part = part_of(gr_list_take(&parts))) != NULL) {
         if (!part->task.command.keeps_lock) // Other commands may run now.
@@ -166,7 +166,7 @@ void gr_strict_commit_add(struct gr_node *node, struct gr_strict_task *part)
 {
     struct gr_strict_task *first = part;
     for (struct gr_map_node *link = gr_map_first(&node->strict_commits, hash_of(part));
-         link != NULL; link = gr_map_again(link)) {
+        link != NULL; link = gr_map_again(link)) {
         struct gr_strict_task *other = GR_CONTAINER(link, struct gr_strict_task, by_transaction);
         if (other->partition == part->partition &&
             other->task.owner.member == part->task.owner.member)

@@ -245,7 +245,7 @@ void gr_transaction_note_excess(struct gr_used_key *key, const struct gr_decisio
 bool gr_transaction_defers_write(
     const struct gr_node *node, const struct gr_used_key *key, const struct gr_decision *decision);
 // transaction_limits-3. The error of a changed key that exceeds its size limit, or GR_OK.
-GR_MUST_USE enum gr_err gr_transaction_check_sizes(
+[[nodiscard]] enum gr_err gr_transaction_check_sizes(
     struct gr_node *node, const struct gr_transaction *tx);
 
 // ---- transaction_degraded.c --------------------------------------------------------------------
@@ -294,12 +294,12 @@ struct gr_wall gr_strict_time_of_due(struct gr_node *node, struct gr_transaction
 void gr_strict_on_grant(struct gr_node *node, struct gr_transaction *tx, struct gr_used_key *key,
     const struct gr_lock_grant *grant, bool is_first);
 // Before a round. Sets `next_part` of all keys.
-GR_MUST_USE enum gr_err gr_strict_link_parts(struct gr_node *node, struct gr_transaction *tx);
+[[nodiscard]] enum gr_err gr_strict_link_parts(struct gr_node *node, struct gr_transaction *tx);
 
 // ---- commit_order.c -------------------------------------------------------------------------
 
 // Makes a group's commit follow the order of its units. False: that is impossible.
-GR_MUST_USE bool gr_commit_order_sort(const struct gr_node *node, struct gr_transaction *tx);
+[[nodiscard]] bool gr_commit_order_sort(const struct gr_node *node, struct gr_transaction *tx);
 // True: the next changed key is sent now. NULL stands for the unchanged keys.
 bool gr_commit_order_admits(
     const struct gr_node *node, struct gr_transaction *tx, const struct gr_used_key *key);

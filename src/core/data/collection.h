@@ -29,7 +29,7 @@ static inline bool gr_type_has_rows(unsigned type)
 }
 
 // GR_OK if a key of the type may grow to that size.
-GR_MUST_USE enum gr_err gr_collection_fits(enum gr_type type, uint64_t elements, uint64_t bytes);
+[[nodiscard]] enum gr_err gr_collection_fits(enum gr_type type, uint64_t elements, uint64_t bytes);
 static inline bool gr_collection_is_limit(enum gr_err err)
 {
     return err == GR_ERR_LIMIT_PAGED || err == GR_ERR_LIMIT_LIST;

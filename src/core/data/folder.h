@@ -90,7 +90,7 @@ struct gr_census gr_folder_census(const struct gr_record *record);
 bool gr_folder_differs(const struct gr_record *a, const struct gr_record *b);
 void gr_census_add(struct gr_census *census, const struct gr_element *element);
 // Takes one out. False: it cannot have been counted there.
-GR_MUST_USE bool gr_census_take(struct gr_census *census, const struct gr_element *element);
+[[nodiscard]] bool gr_census_take(struct gr_census *census, const struct gr_element *element);
 // How many of them have a value.
 uint32_t gr_census_live(const struct gr_census *census);
 // The record with another summary of what it leaves out.

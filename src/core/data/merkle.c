@@ -142,7 +142,7 @@ static unsigned leaf_bits(const struct gr_ring *ring)
     return bits;
 }
 
-_Static_assert(LEAVES_ALL / GR_PARTITIONS_MAX >= GR_MERKLE_BRANCHES, "each branch has a leaf");
+static_assert(LEAVES_ALL / GR_PARTITIONS_MAX >= GR_MERKLE_BRANCHES, "each branch has a leaf");
 
 uint32_t gr_merkle_leaves(const struct gr_ring *ring)
 {

@@ -37,7 +37,7 @@ enum {
     DEFAULT_TTL = 128,
 };
 
-_Static_assert(GR_VALUE_BYTES_MAX / OMITTED_UNIT <= UINT16_MAX, "an omitted size fits");
+static_assert(GR_VALUE_BYTES_MAX / OMITTED_UNIT <= UINT16_MAX, "an omitted size fits");
 
 static const struct gr_sibling no_sibling;
 

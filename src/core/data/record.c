@@ -250,7 +250,7 @@ struct gr_record gr_record_strip(
         const struct gr_dot *last = i < from->vv_count ? &from->vv[i] : NULL;
         for (; at < from->cloud_count &&
                (last == NULL || gr_actor_compare(from->cloud[at].actor, last->actor) < 0);
-             at++)
+            at++)
             if (from->cloud[at].counter > gr_clock_base(clock, from->cloud[at].actor))
                 cloud[cloud_count++] = from->cloud[at];
         uint32_t single = last == NULL ? 0 : single_dots(last, base[i]);

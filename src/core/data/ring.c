@@ -213,7 +213,7 @@ void gr_ring_by_name(const struct gr_ring *ring, uint16_t *ret)
     for (uint16_t m = 0; m < ring->member_count; m++) {
         uint16_t at = m;
         for (; at > 0 && is_shown_before(ring->member[m].name, ring->member[ret[at - 1]].name);
-             at--)
+            at--)
             ret[at] = ret[at - 1];
         ret[at] = m;
     }

@@ -42,7 +42,7 @@ struct gr_record gr_wide_write_slice(
         return slice;
     const struct gr_element *element = &write->folder->element[first];
     for (size_t bytes = 0; count < GR_MIN(left, batch_elements / SLICES + 1) && bytes < SLICE_BYTES;
-         count++)
+        count++)
         bytes += element[count].name.size + gr_record_value_bytes(&element[count].record);
     struct gr_folder *folder = gr_arena_array(arena, struct gr_folder, 1);
     *folder = (struct gr_folder){.element = element, .count = count};
@@ -75,7 +75,7 @@ bool gr_wide_write_add(struct gr_arena *arena, struct gr_wide_write *whole,
         folder->element = element;
     }
     for (const struct gr_element *at = slice->folder->element; at < slice->folder->element + count;
-         at++)
+        at++)
         element[folder->count++] = (struct gr_element){
             at->type, gr_arena_copy(arena, at->name), gr_record_copy(arena, &at->record, false)};
     return true;

@@ -60,7 +60,7 @@ struct gr_fact gr_known_fact(const struct gr_known *known)
 static struct gr_known *find(const struct gr_facts *facts, enum gr_fact_kind kind, uint64_t key)
 {
     for (struct gr_map_node *link = gr_map_first(&facts->map, hash_of(kind, key)); link != NULL;
-         link = gr_map_again(link)) {
+        link = gr_map_again(link)) {
         struct gr_known *known = GR_CONTAINER(link, struct gr_known, link);
         if (known->kind == kind && known->key == key)
             return known;

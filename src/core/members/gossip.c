@@ -76,7 +76,7 @@ static uint32_t facts_in(
     uint32_t count = 0;
     for (int kind = 1; kind <= GR_FACT_KINDS; kind++)
         for (const struct gr_known *known = NULL;
-             count < max && (known = gr_facts_next(&members->facts, kind, known)) != NULL;)
+            count < max && (known = gr_facts_next(&members->facts, kind, known)) != NULL;)
             if (mask >> gr_fact_bucket(known->kind, known->key) & 1)
                 ret[count++] = gr_known_fact(known);
     gr_assert(count <= members->facts.map.count); // none twice

@@ -77,7 +77,7 @@ struct gr_layout gr_layout_first(struct gr_arena *arena, uint32_t partitions, ui
         place[i] = (uint16_t)gr_layout_find(&layout, gr_member_id(gr_bytes_text(card[i].name)));
         gr_assert(place[i] < count);
     }
-    uint16_t *owner = gr_arena_array(arena, uint16_t, (size_t)partitions * n);
+    uint16_t *owner = gr_arena_array(arena, uint16_t, (size_t)partitions *n);
     // Round and round: each is first, second, third ... of as many partitions as any other.
     for (uint32_t p = 0; p < partitions; p++)
         for (uint8_t i = 0; i < n; i++)
@@ -191,7 +191,7 @@ static const uint16_t *sort_lists(struct gr_arena *arena, const struct gr_layout
         first[p] = continues ? first[p - 1] : p;
     }
     const uint32_t *order = order_by_list(arena, layout);
-    uint16_t *sorted = gr_arena_array(arena, uint16_t, layout->partitions * n);
+    uint16_t *sorted = gr_arena_array(arena, uint16_t, layout->partitions *n);
     for (uint32_t i = 0; i < layout->partitions; i++) {
         uint32_t run = first[order[i]], to = run + taken[run]++;
         gr_assert(first[to] == run);
@@ -224,7 +224,7 @@ enum gr_err gr_layout_plan(struct gr_arena *arena, const struct gr_layout *now,
         before[i] = (uint16_t)at;
     }
     next.before = before;
-    uint16_t *owner = gr_arena_array(arena, uint16_t, (size_t)next.partitions * n);
+    uint16_t *owner = gr_arena_array(arena, uint16_t, (size_t)next.partitions *n);
     struct gr_place *place = gr_arena_array(arena, struct gr_place, count);
     find_places(member, count, place);
     struct gr_ring ring = {

@@ -99,7 +99,7 @@ struct gr_layout gr_layout_first(struct gr_arena *arena, uint32_t partitions, ui
 // `now` has and that are not out already must be among them, and may be out from now on). The
 // arrays of *ret are in `arena`; the caller fills in the last step. GR_ERR_INVALID: fewer than n
 // members have a weight.
-GR_MUST_USE enum gr_err gr_layout_plan(struct gr_arena *arena, const struct gr_layout *now,
+[[nodiscard]] enum gr_err gr_layout_plan(struct gr_arena *arena, const struct gr_layout *now,
     const struct gr_layout_member *member, uint16_t count, uint8_t n, struct gr_layout *ret,
     struct gr_placement *ret_placement);
 // A plan for the same members, as above. False: `now` needs none, because it is a plan itself, or because a

@@ -38,7 +38,7 @@ struct gr_placement {
 // is the ring before, of as many partitions, whose members have the same numbers; NULL: there is
 // none. Its n may be another. GR_ERR_INVALID: fewer than n members have a weight; nothing was
 // written.
-GR_MUST_USE enum gr_err gr_placement_plan(uint32_t partitions, uint8_t n,
+[[nodiscard]] enum gr_err gr_placement_plan(uint32_t partitions, uint8_t n,
     const struct gr_place *place, uint16_t count, const struct gr_ring *before, uint16_t *ret_owner,
     struct gr_placement *ret_placement);
 

@@ -118,7 +118,7 @@ bool gr_source_is_anothers(const struct gr_node *node, uint32_t partition, uint1
     if (!gr_source_is_wanted(node, partition))
         return false;
     for (int m = gr_source_next(node, partition, -1); m >= 0;
-         m = gr_source_next(node, partition, m)) {
+        m = gr_source_next(node, partition, m)) {
         if (m == peer)
             return false;
         up |= node->peer[m].up &&

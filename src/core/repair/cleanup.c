@@ -177,7 +177,7 @@ void gr_cleanup_init(
 void gr_cleanup_deinit(struct gr_node *node)
 {
     for (struct gr_cleanup *cleanup = node->cleanup; cleanup < node->cleanup + GR_CLEANUP_KINDS;
-         cleanup++) {
+        cleanup++) {
         gr_timer_stop(&node->timers, &cleanup->timer);
         gr_arena_deinit(&cleanup->arena);
     }

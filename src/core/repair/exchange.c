@@ -275,7 +275,7 @@ void gr_exchange_next_run(struct gr_node *node, struct gr_exchange *x)
     }
     x->run_from = x->run_end = from;
     for (uint32_t leaf = from, gap = gap_of(node, x);
-         leaf < GR_MIN(leaves, from + x->run_leaves) && leaf <= x->run_end + gap; leaf++)
+        leaf < GR_MIN(leaves, from + x->run_leaves) && leaf <= x->run_end + gap; leaf++)
         if (x->differs[leaf])
             x->run_end = leaf + 1;
     gr_assert(x->run_end > x->run_from && x->run_end <= leaves);
@@ -670,7 +670,7 @@ static void say_again(struct gr_node *node, struct gr_exchange *x)
 void gr_exchange_on_link(struct gr_node *node, uint16_t peer, bool up)
 {
     for (struct gr_list_node *link = node->repair->exchanges.first, *after; link != NULL;
-         link = after) {
+        link = after) {
         struct gr_exchange *x = GR_CONTAINER(link, struct gr_exchange, link);
         after = link->after;
         if (peer != x->peer)

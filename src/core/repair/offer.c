@@ -40,7 +40,7 @@ struct unknown {
 static bool is_added(struct gr_exchange *x, const struct gr_key *key)
 {
     for (struct gr_map_node *at = gr_map_first(&x->unknown, key->hash); at != NULL;
-         at = gr_map_again(at))
+        at = gr_map_again(at))
         if (gr_key_equal(&x->item[GR_CONTAINER(at, struct unknown, link)->index].key, key))
             return true;
     struct unknown *unknown = gr_arena_new(&x->arena, struct unknown);

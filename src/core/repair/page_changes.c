@@ -40,7 +40,7 @@ static struct changes *find(
     const struct gr_node *node, uint64_t exchange, uint32_t index, const struct gr_keyop *write)
 {
     for (struct gr_list_node *link = node->repair->page_changes.first; link != NULL;
-         link = link->after) {
+        link = link->after) {
         struct changes *changes = GR_CONTAINER(link, struct changes, link);
         if (changes->exchange == exchange && changes->write == write &&
             (write != NULL || changes->index == index))
@@ -182,7 +182,7 @@ enum gr_err gr_page_changes_submit(struct gr_node *node, struct gr_keyop *op)
 void gr_page_changes_forget(struct gr_node *node, uint64_t exchange)
 {
     for (struct gr_list_node *link = node->repair->page_changes.first, *after; link != NULL;
-         link = after) {
+        link = after) {
         struct changes *changes = GR_CONTAINER(link, struct changes, link);
         after = link->after;
         if (changes->exchange == exchange)

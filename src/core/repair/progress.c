@@ -85,7 +85,7 @@ static void look_at_exchanges(
         [GR_EXCHANGE_JOIN] = "joins",
     };
     for (struct gr_list_node *link = node->repair->exchanges.first;
-         link != NULL && ret->exchange_count < GR_REPAIR_EXCHANGES_MAX; link = link->after) {
+        link != NULL && ret->exchange_count < GR_REPAIR_EXCHANGES_MAX; link = link->after) {
         const struct gr_exchange *x = GR_CONTAINER(link, struct gr_exchange, link);
         gr_assert(x->item_active <= x->item_next);
         ret->exchange[ret->exchange_count++] = (struct gr_repair_exchange){
@@ -99,7 +99,7 @@ static void look_at_exchanges(
     }
     for (uint16_t m = 0; m < node->ring->member_count; m++)
         for (struct gr_list_node *link = node->repair->partner[m]->served.first; link != NULL;
-             link = link->after) {
+            link = link->after) {
             const struct gr_served *served = GR_CONTAINER(link, struct gr_served, of_peer);
             // The END of an exchange can be lost.
             bool silent = since(now, served->heard).ns > node->config.write_timeout.ns;

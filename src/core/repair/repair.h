@@ -341,7 +341,7 @@ void gr_flow_on_answer(struct gr_node *node, uint16_t peer, struct gr_instant as
 void gr_flow_account(struct gr_node *node, struct gr_exchange *x);
 // Reserves window space for a page or a key. Returns false if there is none, and pauses the
 // exchange until there is.
-GR_MUST_USE bool gr_flow_reserve(struct gr_node *node, struct gr_exchange *x, size_t bytes);
+[[nodiscard]] bool gr_flow_reserve(struct gr_node *node, struct gr_exchange *x, size_t bytes);
 // These release the window space of one answered request, or of all requests.
 void gr_flow_release(
     struct gr_node *node, struct gr_exchange *x, size_t bytes, struct gr_instant asked);

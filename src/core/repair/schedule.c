@@ -61,7 +61,7 @@ void gr_schedule_resume(struct gr_node *node)
 {
     node->repair->awaits_room = false;
     for (struct gr_list_node *link = node->repair->exchanges.first, *after; link != NULL;
-         link = after) { // schedule-2
+        link = after) { // schedule-2
         struct gr_exchange *x = GR_CONTAINER(link, struct gr_exchange, link);
         after = link->after;
         if (x->paused)

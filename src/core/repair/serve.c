@@ -28,7 +28,7 @@ static void on_page(
 struct gr_served *gr_serve_find(const struct gr_node *node, uint16_t peer, uint64_t id)
 {
     for (struct gr_list_node *link = node->repair->partner[peer]->served.last; link != NULL;
-         link = link->before)
+        link = link->before)
         if (GR_CONTAINER(link, struct gr_served, of_peer)->id == id)
             return GR_CONTAINER(link, struct gr_served, of_peer);
     return NULL;
@@ -107,7 +107,7 @@ bool gr_serve_gives(const struct gr_node *node, uint16_t peer, uint32_t partitio
     if (node->partition[partition].damage != NULL)
         return false;
     for (struct gr_list_node *link = node->repair->partition[partition].served.first; link != NULL;
-         link = link->after) {
+        link = link->after) {
         const struct gr_served *served = GR_CONTAINER(link, struct gr_served, of_partition);
         bool silent = node->now.ns - served->heard.ns > node->config.write_timeout.ns;
         if (served->peer != peer && served->differs && !silent)

@@ -17,13 +17,13 @@ static void ask(struct gr_node *node, uint16_t peer, struct gr_watch *watch)
 void gr_trim_timer(struct gr_node *node)
 {
     for (struct gr_list_node *link = node->repair->exchanges.first; link != NULL;
-         link = link->after) {
+        link = link->after) {
         struct gr_exchange *x = GR_CONTAINER(link, struct gr_exchange, link);
         ask(node, x->peer, &x->watch);
     }
     for (uint16_t peer = 0; peer < node->ring->member_count; peer++)
         for (struct gr_list_node *link = node->repair->partner[peer]->served.first; link != NULL;
-             link = link->after)
+            link = link->after)
             ask(node, peer, &GR_CONTAINER(link, struct gr_served, of_peer)->watch);
 }
 

@@ -49,7 +49,7 @@ struct entry {
     bool placeholder : 1, absent : 1, bare : 1, large : 1;
     bool used : 1; // looked up since an eviction last passed it
     // If it is large, its link in cache->large. Then key, bucket and record.
-    _Alignas(struct gr_list_node) uint8_t data[];
+    alignas(struct gr_list_node) uint8_t data[];
 };
 
 static size_t names_at(bool large)
@@ -85,7 +85,7 @@ static enum gr_cached *cached_of(struct gr_node *node, uint16_t slot)
 static struct entry *find(struct gr_node *node, const struct gr_key *key)
 {
     for (struct gr_map_node *link = gr_map_first(&node->cache.map, key->hash); link != NULL;
-         link = gr_map_again(link)) {
+        link = gr_map_again(link)) {
         struct entry *entry = GR_CONTAINER(link, struct entry, link);
         struct gr_key own = key_of(entry);
         if (gr_bytes_equal(own.key, key->key) && gr_bytes_equal(own.bucket, key->bucket))
@@ -270,7 +270,7 @@ static void evict_bucket(struct gr_node *node)
     gr_assert(cache->map.count > 0);
     cache->hand = cache->hand + 1 < cache->map.bucket_count ? cache->hand + 1 : 0;
     for (struct gr_map_node *link = cache->map.bucket[cache->hand], *next; link != NULL;
-         link = next) {
+        link = next) {
         next = link->next;
         struct entry *entry = GR_CONTAINER(link, struct entry, link);
         if (entry->used) {

@@ -128,7 +128,7 @@ static struct gr_record all_named(struct gr_node *node, const struct gr_keyop *o
     if (!gr_record_empty(&read)) // update-4
         seen = gr_record_merge(&node->scratch, &seen, &read);
     for (struct gr_map_node *at = gr_map_first(&node->given, op->key.hash); at != NULL;
-         at = gr_map_again(at)) {
+        at = gr_map_again(at)) {
         const struct gr_given *given = GR_CONTAINER(at, struct gr_given, by_key);
         if (given->partition != op->partition || !GR_RULE(node, GIVEN_FORGOTTEN))
             continue;
@@ -152,7 +152,7 @@ struct gr_context gr_dots_with_own(
     const struct gr_partition *p = &node->partition[op->partition];
     bool has_all = !p->unsure;
     for (struct gr_map_node *at = gr_map_first(&node->given, op->key.hash);
-         at != NULL && GR_RULE(node, OUTSTANDING_DOT); at = gr_map_again(at))
+        at != NULL && GR_RULE(node, OUTSTANDING_DOT); at = gr_map_again(at))
         has_all &= has_come(node, GR_CONTAINER(at, struct gr_given, by_key));
     struct gr_dot last = {node->config.actor, p->counter};
     if (!has_all || p->counter <= gr_clock_base(&p->clock, last.actor))

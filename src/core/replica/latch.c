@@ -60,7 +60,7 @@ static bool is_needed(const struct gr_latch *latch)
 struct gr_latch *gr_latch_find(struct gr_node *node, const struct gr_key *key)
 {
     for (struct gr_map_node *link = gr_map_first(&node->latches, key->hash); link != NULL;
-         link = gr_map_again(link)) {
+        link = gr_map_again(link)) {
         struct gr_latch *latch = GR_CONTAINER(link, struct gr_latch, link);
         if (gr_key_equal(&latch->key, key)) {
             gr_assert(is_needed(latch));

@@ -61,7 +61,7 @@ struct gr_lock *gr_lock_of(
     if (latch->lock == NULL || is_owned(latch->lock, owner))
         return latch->lock;
     for (struct gr_map_node *link = gr_map_first(&node->shared_locks, hash_of(latch, owner));
-         link != NULL; link = gr_map_again(link)) {
+        link != NULL; link = gr_map_again(link)) {
         struct gr_lock *lock = GR_CONTAINER(link, struct gr_lock, by_owner);
         if (lock->latch == latch && is_owned(lock, owner))
             return lock;
@@ -117,10 +117,10 @@ static bool may_wait(const struct gr_node *node, const struct gr_keyop *op)
         return true;
     bool oldest = latch->lock == NULL || is_older(&op->owner, &latch->lock->owner);
     for (const struct gr_lock *lock = latch->lock == NULL ? NULL : latch->lock->next;
-         lock != latch->lock && oldest && GR_RULE(node, SHARERS_IGNORED); lock = lock->next)
+        lock != latch->lock && oldest && GR_RULE(node, SHARERS_IGNORED); lock = lock->next)
         oldest = is_older(&op->owner, &lock->owner);
     for (struct gr_list_node *at = latch->blocked.first;
-         at != NULL && oldest && GR_RULE(node, WAITERS_IGNORED); at = at->after)
+        at != NULL && oldest && GR_RULE(node, WAITERS_IGNORED); at = at->after)
         oldest = keyop_of(at)->owner.transaction == 0 || is_older(&op->owner, &keyop_of(at)->owner);
     return oldest;
 }

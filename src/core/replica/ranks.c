@@ -137,7 +137,7 @@ void gr_ranks_written(struct gr_node *node, const struct gr_key *key,
 {
     struct ranks *ranks = GR_RULE(node, RANKS_UNADJUSTED) ? find(node, key) : NULL;
     for (struct gr_pairs both = {.of_a = before, .of_b = after};
-         ranks != NULL && gr_pairs_next(&both);) {
+        ranks != NULL && gr_pairs_next(&both);) {
         struct gr_position at;
         if (position_of(ranks, both.b, &at)) {
             ranks->block[block_of(ranks, &at)].rows++;

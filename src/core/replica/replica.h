@@ -280,7 +280,7 @@ struct gr_keyop *gr_keyop_force(
     struct gr_node *node, enum gr_keyop_kind kind, const struct gr_key *key, size_t bytes);
 // Takes ownership of the operation. If the key's queue is full, it frees the operation without a
 // callback and returns GR_ERR_BUSY.
-GR_MUST_USE enum gr_err gr_replica_submit(struct gr_node *node, struct gr_keyop *op);
+[[nodiscard]] enum gr_err gr_replica_submit(struct gr_node *node, struct gr_keyop *op);
 // Reads a key from the record cache into node->scratch. Returns false if the caller must submit a
 // key operation instead.
 bool gr_replica_glance(struct gr_node *node, const struct gr_key *key, const struct gr_scope *scope,
@@ -299,7 +299,7 @@ void gr_replica_read(struct gr_node *node, struct gr_keyop *op);
 struct gr_record gr_replica_part(struct gr_node *node, uint32_t partition,
     const struct gr_record *stored, const struct gr_scope *scope);
 // Completes a stored record with the partition clock.
-GR_MUST_USE enum gr_err gr_replica_fill(struct gr_node *node, uint32_t partition,
+[[nodiscard]] enum gr_err gr_replica_fill(struct gr_node *node, uint32_t partition,
     const struct gr_key *key, bool kept, bool reads, const struct gr_record *stored,
     struct gr_record *ret);
 // Answers a reader.
@@ -466,7 +466,7 @@ void gr_replica_on_message(struct gr_node *node, uint16_t peer, const struct gr_
 void gr_replica_on_match(struct gr_node *node, uint16_t peer, const struct gr_message *message);
 // Submits one of this node's own writes to its replica. The callbacks in `to` receive the result,
 // with `call`. An error means that the write is certainly not stored.
-GR_MUST_USE enum gr_err gr_replica_take(struct gr_node *node, const struct gr_message *delta,
+[[nodiscard]] enum gr_err gr_replica_take(struct gr_node *node, const struct gr_message *delta,
     const struct gr_keyop_to *to, uint64_t call);
 // Rereads a key after a get has found that `member` has a value which this replica has deleted, and
 // repairs the member if that is confirmed. `member` is -1 for an unknown node.
@@ -480,13 +480,13 @@ void gr_replica_tell(
 // ---- count.c --------------------------------------------------------------------------------
 
 // Assigns the dot of an increment that has the latch, and composes its write.
-GR_MUST_USE enum gr_err gr_count_add(struct gr_node *node, const struct gr_keyop *op,
+[[nodiscard]] enum gr_err gr_count_add(struct gr_node *node, const struct gr_keyop *op,
     const struct gr_record *filled, struct gr_drawn *ret);
 // Computes the number after the increment, from the key's state and the client's view of it.
-GR_MUST_USE enum gr_err gr_count_sum(struct gr_node *node, const struct gr_increment *count,
+[[nodiscard]] enum gr_err gr_count_sum(struct gr_node *node, const struct gr_increment *count,
     const struct gr_record *seen, const struct gr_value *value, gr_number *ret);
 // Returns GR_OK if the key may grow by `elements` elements of that type and by `bytes` bytes.
-GR_MUST_USE enum gr_err gr_count_has_room(const struct gr_record *seen,
+[[nodiscard]] enum gr_err gr_count_has_room(const struct gr_record *seen,
     const struct gr_value *value, enum gr_type type, uint64_t elements, int64_t bytes);
 // Returns the actor under which this node adds to shares in the partition.
 struct gr_pen gr_count_pen(const struct gr_node *node, uint32_t partition);
@@ -555,7 +555,7 @@ struct gr_dot gr_dot_draw(struct gr_node *node, uint32_t partition);
 struct gr_dot gr_dot_sign(struct gr_node *node, uint32_t partition);
 // Assigns the dot of a PUT that has the latch. `filled` is this replica's state of the key. Sets
 // *ret_lacks if the key must be read again with its values.
-GR_MUST_USE enum gr_err gr_dots_name(struct gr_node *node, const struct gr_keyop *op,
+[[nodiscard]] enum gr_err gr_dots_name(struct gr_node *node, const struct gr_keyop *op,
     const struct gr_record *filled, bool *ret_lacks, struct gr_drawn *ret);
 // Returns the scope that gr_dots_name needs, in `arena`.
 struct gr_scope gr_dots_scope(struct gr_arena *arena, const struct gr_draw *draw);
@@ -734,18 +734,18 @@ bool gr_absence_takes(const struct gr_record *shown, const struct gr_record *sai
 // Sends a message that removes a value, after verifying the checksum of the key's Merkle leaf. Its
 // state must have been read before. A mismatch sends nothing. Returns false, and sends nothing, if
 // the verification cannot start. Copies the message.
-GR_MUST_USE bool gr_absence_say(
+[[nodiscard]] bool gr_absence_say(
     struct gr_node *node, uint16_t member, const struct gr_message *message);
 // Tells the writer with that ticket whether the checksum of its key's Merkle leaf matches.
 typedef void (*gr_absence_told)(struct gr_node *node, uint64_t ticket, bool sound);
 // Verifies the key's Merkle leaf, and then calls `told`. Returns false if the verification cannot
 // start.
-GR_MUST_USE bool gr_absence_wait(
+[[nodiscard]] bool gr_absence_wait(
     struct gr_node *node, const struct gr_key *key, gr_absence_told told, uint64_t ticket);
 // Validates *incoming before a merge, and removes the claims that cannot be trusted. Returns
 // GR_ERR_CORRUPT, and marks the partition as corrupt, if this replica has lost a record. Returns
 // GR_ERR_INVALID if a sibling came without its value and is neither stored nor replaced here.
-GR_MUST_USE enum gr_err gr_absence_admit(struct gr_node *node, struct gr_keyop *op,
+[[nodiscard]] enum gr_err gr_absence_admit(struct gr_node *node, struct gr_keyop *op,
     const struct gr_record *filled, struct gr_record *incoming);
 // Returns true if the merge changes neither the record nor the clock, so no value needs to be read.
 bool gr_absence_is_known(struct gr_node *node, const struct gr_keyop *op,

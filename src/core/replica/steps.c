@@ -174,7 +174,7 @@ static bool keep_seen(
     struct gr_scope scope = {.name = name};
     const struct gr_element *last = NULL;
     for (struct gr_siblings all = {.of = &op->incoming};
-         GR_RULE(node, NAMED_UNMERGED) && gr_siblings_next(&all);) {
+        GR_RULE(node, NAMED_UNMERGED) && gr_siblings_next(&all);) {
         if (all.in == NULL || all.in == last || all.in->type == GR_TYPE_END ||
             !(gr_context_covers(&filled->context, &all.at->dot) ||
                 gr_bound_may_have(filled->folder->rest.bound, &all.at->dot)))

@@ -115,7 +115,7 @@ void gr_watch_on_head(struct gr_node *node, const struct gr_keyop *op)
 {
     uint64_t exchange = op->kind == GR_KEYOP_OFFER ? op->peer_call : op->call;
     for (struct gr_list_node *link = node->partition[op->partition].watches.first; link != NULL;
-         link = link->after) {
+        link = link->after) {
         struct gr_watch *watch = GR_CONTAINER(link, struct gr_watch, link);
         if (watch->exchange != exchange || watch->has_checked)
             continue;

@@ -284,7 +284,7 @@ static bool is_contested(const struct gr_record *before, const struct gr_record 
         if (row->count == 1 || all.at->share || gr_record_has(before, &all) != NULL)
             continue;
         for (const struct gr_sibling *other = row->sibling; other < row->sibling + row->count;
-             other++)
+            other++)
             if (other != all.at && !other->share &&
                 ((other->origin.id.number | all.at->origin.id.number) & GR_ORIGIN_CONDITIONAL))
                 return true;

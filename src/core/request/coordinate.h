@@ -288,7 +288,7 @@ struct gr_owed {
 size_t gr_hint_bytes(const struct gr_hint *hint);
 // Stores one of this node's own writes as a hint for the owner that it names. The callbacks in `to`
 // receive the result, with `call`.
-GR_MUST_USE enum gr_err gr_hint_keep(struct gr_node *node, const struct gr_message *delta,
+[[nodiscard]] enum gr_err gr_hint_keep(struct gr_node *node, const struct gr_message *delta,
     const struct gr_keyop_to *to, uint64_t call);
 // Handles a DELTA or READ that addresses this node as a fallback node.
 void gr_hint_on_message(struct gr_node *node, uint16_t peer, const struct gr_message *message);
@@ -327,7 +327,7 @@ static inline bool gr_hint_is_shown(enum gr_err status, const struct gr_record *
     return status == GR_OK || (status == GR_ERR_NOT_FOUND && !gr_record_empty(record));
 }
 // Reads hints for a peer's READ. GR_OK means that the answer follows later or is no longer awaited.
-GR_MUST_USE enum gr_err gr_hint_show(
+[[nodiscard]] enum gr_err gr_hint_show(
     struct gr_node *node, uint16_t peer, const struct gr_message *message);
 // Handles a store completion. Returns false if the ticket belongs to another module.
 bool gr_hint_read_on_done(struct gr_node *node, const struct gr_event *event);

@@ -114,7 +114,7 @@ static void ask(struct gr_node *node, struct dump *dump, uint8_t position)
         .deadline_ms = gr_node_remaining_ms(node, dump->call.deadline),
         .partition = dump->partition,
         .cursor = dump->cursor};
-    dump->unasked &= (uint8_t) ~(1U << position);
+    dump->unasked &= (uint8_t)~(1U << position);
     if (voter == node->config.self)
         gr_dump_page_start(node, voter, &question);
     if (voter == node->config.self || gr_node_send(node, voter, &question))
@@ -154,7 +154,7 @@ void gr_dump_on_page(
     int position = gr_preference_voted(&dump->list, member);
     if (position < 0 || !(dump->waiting >> position & 1))
         return;
-    dump->waiting &= (uint8_t) ~(1U << position);
+    dump->waiting &= (uint8_t)~(1U << position);
     if (page->status == GR_OK && page->cursor > dump->cursor)
         keep_page(node, dump, position, page);
     else

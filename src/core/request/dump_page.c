@@ -128,8 +128,8 @@ static void send_page(
 {
     struct gr_message page = {.context = event->context, .entry = event->entry, .cursor = end};
     for (const struct gr_entry *at = event->entry;
-         page.entry_count < event->entry_count && gr_cursor_of(at->key.slot, at->key.hash) < end;
-         at++)
+        page.entry_count < event->entry_count && gr_cursor_of(at->key.slot, at->key.hash) < end;
+        at++)
         page.entry_count++;
     finish(node, reading, &page);
 }

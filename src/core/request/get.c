@@ -263,7 +263,7 @@ static bool fetch_missing(struct gr_node *node, struct gr_get *get)
             get = gr_call_find(node, GR_CALL_GET, id);
             if (get == NULL)
                 return true;
-            get->fetching &= (uint8_t) ~(1u << i);
+            get->fetching &= (uint8_t)~(1u << i);
         }
     }
     return false;
@@ -508,7 +508,7 @@ void gr_get_on_state(struct gr_node *node, struct gr_call *call, uint16_t member
         gr_call_free(node, call);
         return;
     }
-    get->fetching &= (uint8_t) ~(1u << position);
+    get->fetching &= (uint8_t)~(1u << position);
     bool steady = get->steady && status == GR_OK;
     get->steady = false;
     if (steady && gr_get_steady_end(node, get, record)) {

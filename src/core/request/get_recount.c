@@ -125,7 +125,7 @@ static void compare_page(struct gr_node *node, struct recount *recount, const st
             continue;
         now->type = now->type == GR_TYPE_NONE ? (uint8_t)any->type : now->type;
         if (any->type == now->type && !add_name(&recount->call.arena, lack, any->name)) {
-            now->bases &= (uint8_t) ~(1U << position); // get_recount-3
+            now->bases &= (uint8_t)~(1U << position); // get_recount-3
             return;
         }
         if (any->type != now->type && both.a != NULL)

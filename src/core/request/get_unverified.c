@@ -20,7 +20,7 @@ void gr_get_set_aside(struct gr_node *node, struct gr_get *get, uint8_t position
     gr_assert(get->unverified >> position & 1);
     get->state[position] = GR_GET_FAILED;
     get->error[position] = GR_ERR_LOADING;
-    get->fetching &= (uint8_t) ~(1U << position);
+    get->fetching &= (uint8_t)~(1U << position);
     get->failed_fetch[position] = get->asked_values = false;
     get->disputed |= (uint8_t)(1U << position);
     get->retry_at = gr_instant_after(node->now, gr_span_ms(RETRY_MS));

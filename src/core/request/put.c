@@ -233,7 +233,7 @@ static void on_own_stored(
         return;
     if (err != GR_OK) {
         put->blocked = false;
-        put->awaited &= (uint8_t) ~(1u << gr_preference_position(&put->list, node->config.self));
+        put->awaited &= (uint8_t)~(1u << gr_preference_position(&put->list, node->config.self));
         next_owner(node, put, err);
         return;
     }
@@ -449,7 +449,7 @@ static void next_counter(struct gr_node *node, struct gr_put *put, enum gr_err w
         enum gr_err err = draw_here(node, put);
         if (err == GR_OK)
             return; // it may have been answered, and be gone
-        put->awaited &= (uint8_t) ~(1u << i);
+        put->awaited &= (uint8_t)~(1u << i);
         why = err;
     }
     if (put->add == GR_ADD_TICKET && put->awaited != 0 && !hopeless) // put-11
@@ -481,7 +481,7 @@ void gr_put_on_drawn(struct gr_node *node, uint16_t peer, const struct gr_messag
             gr_compose_send_unused(node, put, &message->key, &message->dot);
         return;
     }
-    put->awaited &= (uint8_t) ~(1u << position);
+    put->awaited &= (uint8_t)~(1u << position);
     stop_watching(node, put);
     if (peer == put->target)
         gr_peer_answered(node, peer, GR_ASK_DRAW, put->sent_at);
@@ -517,7 +517,7 @@ void gr_put_on_link_down(struct gr_node *node, struct gr_call *call, uint16_t pe
     int position = awaited(put, peer);
     if (position < 0)
         return;
-    put->awaited &= (uint8_t) ~(1u << position);
+    put->awaited &= (uint8_t)~(1u << position);
     bool counts = adds(put) && put->add != GR_ADD_TICKET;
     if (counts && put->write.count->once.counter != 0)
         next_owner(node, put, GR_ERR_NO_TICKET);

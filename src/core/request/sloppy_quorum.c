@@ -287,7 +287,7 @@ static bool demote_voter(struct gr_node *node, struct gr_put *put, uint8_t posit
         put->released || !GR_RULE(node, LEAVER_UNUSED))
         return false;
     seat->voter_left = true;
-    put->list.held &= (uint8_t) ~(1U << position); // sloppy_quorum-2
+    put->list.held &= (uint8_t)~(1U << position); // sloppy_quorum-2
     return true;
 }
 

@@ -167,7 +167,7 @@ static void send(struct gr_node *node, struct gr_term *term, struct delivery *de
     bool is_first = delivery->resend_at.ns == 0;
     for (uint8_t i = 0; i < delivery->list.n; i++)
         if (i >= list.n || list.voter[i] != delivery->list.voter[i])
-            delivery->synced &= (uint8_t) ~(1U << i);
+            delivery->synced &= (uint8_t)~(1U << i);
     delivery->list = list;
     delivery->resend_at.ns = node->now.ns + node->config.failover_timeout.ns + delivery->work.ns;
     struct gr_message delta = {.type = GR_MSG_DELTA,
@@ -209,8 +209,8 @@ void gr_delivery_go_on(struct gr_node *node, struct gr_term *term)
     uint64_t chosen = GR_RULE(node, STRICT_APPLIED_EARLY) ? term->chosen : term->last; // delivery-1
     uint64_t settled = term->chosen;
     for (struct delivery *delivery = delivery_of(term->writes.first);
-         delivery != NULL && delivery->write.number <= chosen;
-         delivery = delivery_of(delivery->link.after)) {
+        delivery != NULL && delivery->write.number <= chosen;
+        delivery = delivery_of(delivery->link.after)) {
         if (!is_done(node, delivery) && gr_instant_reached(node->now, delivery->resend_at))
             send(node, term, delivery);
         if (is_done(node, delivery))
@@ -256,8 +256,8 @@ struct gr_strict_state gr_delivery_state(struct gr_node *node, const struct gr_t
     state.pending = pending;
     state.pending_count = 0;
     for (const struct delivery *delivery = delivery_of(term->writes.first);
-         delivery != NULL && delivery->write.number <= state.last;
-         delivery = delivery_of(delivery->link.after))
+        delivery != NULL && delivery->write.number <= state.last;
+        delivery = delivery_of(delivery->link.after))
         pending[state.pending_count++] = delivery->write;
     return state;
 }

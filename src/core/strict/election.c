@@ -146,7 +146,7 @@ static struct poll sum_up(const struct gr_term *term)
 {
     struct poll poll = {0};
     for (const struct gr_elector *at = term->elector; at < term->elector + term->elector_count;
-         at++) {
+        at++) {
         int order = gr_epoch_compare(at->vote.promised, poll.promised);
         poll.is_reached =
             (order <= 0 && poll.is_reached) || (order >= 0 && at->vote.reaches_coordinator);

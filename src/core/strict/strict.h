@@ -40,7 +40,7 @@ struct gr_term;
 // The term in which a command may read this node's replica now, or NULL (term-4). `has_locks`: its transaction has.
 struct gr_term *gr_term_serving(struct gr_node *node, uint32_t partition, bool has_locks);
 // There is no such term. With GR_OK, `wait` waits for an election.
-GR_MUST_USE enum gr_err gr_term_enter(struct gr_node *node, uint32_t partition,
+[[nodiscard]] enum gr_err gr_term_enter(struct gr_node *node, uint32_t partition,
     const struct gr_candidacy *candidacy, struct gr_strict_wait *wait);
 // No other term has it, and it is not 0.
 uint64_t gr_term_id(const struct gr_term *term);
@@ -51,7 +51,7 @@ bool gr_term_lacks_space(const struct gr_node *node, struct gr_term *term);
 // Writes of that gr_strict_weight may share a commit.
 bool gr_strict_fits(size_t weight);
 // GR_OK if writes of that gr_strict_weight may be added in this step.
-GR_MUST_USE enum gr_err gr_term_admits(const struct gr_term *term, size_t weight);
+[[nodiscard]] enum gr_err gr_term_admits(const struct gr_term *term, size_t weight);
 // Adds the draft to the next proposal. Commands of that key wait until this replica has it. `later`, which may be
 // NULL, is told the acknowledgements beyond a majority. Returns the number of the write.
 uint64_t gr_term_write(struct gr_node *node, struct gr_term *term, const struct gr_key *key,

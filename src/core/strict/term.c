@@ -395,7 +395,7 @@ static enum gr_err lead(struct gr_node *node, struct gr_term *term)
         begin_serving(node, term);
     }
     for (uint32_t left = term->entering.count;
-         term->stage == GR_TERM_SERVES && left > 0 && term->entering.first != NULL; left--)
+        term->stage == GR_TERM_SERVES && left > 0 && term->entering.first != NULL; left--)
         gr_strict_wait_end(node, &term->entering, GR_OK);
     if (term->round == 0)
         begin_round(node, term);

@@ -162,7 +162,7 @@ void gr_delivery_abandon(struct gr_node *node, struct gr_term *term);
 // term-4. This node's replica has all writes up to that number, and may be read.
 bool gr_election_is_fit(const struct gr_node *node, uint32_t partition, uint64_t settled);
 // With GR_OK, either the timer is set, or the stage is GR_TERM_RECOVERS and term->state is adopted.
-GR_MUST_USE enum gr_err gr_election_go_on(struct gr_node *node, struct gr_term *term);
+[[nodiscard]] enum gr_err gr_election_go_on(struct gr_node *node, struct gr_term *term);
 void gr_restart_set_refusing(struct gr_node *node, uint32_t partition, bool is_refusing);
 // election-5. Asks for an exchange with a member whose writes differ. False: no answer shows one.
 bool gr_restart_want_exchange(struct gr_node *node, struct gr_term *term);
@@ -171,9 +171,9 @@ bool gr_restart_are_lost(const struct gr_node *node, struct gr_term *term, uint6
 // restart-5. False: this replica can no longer do that.
 bool gr_restart_finish(struct gr_node *node, struct gr_term *term, struct gr_strict_state state);
 // restart-6. A majority of the marked term->state has promised. With GR_OK, it is adopted.
-GR_MUST_USE enum gr_err gr_restart_continue(struct gr_node *node, struct gr_term *term);
+[[nodiscard]] enum gr_err gr_restart_continue(struct gr_node *node, struct gr_term *term);
 // All members have promised, and their highest state cannot be adopted. With GR_OK, term->state replaces it.
-GR_MUST_USE enum gr_err gr_restart_make_state(struct gr_node *node, struct gr_term *term);
+[[nodiscard]] enum gr_err gr_restart_make_state(struct gr_node *node, struct gr_term *term);
 
 // ---- term.c, closing.c -------------------------------------------------------------------------
 

@@ -118,7 +118,7 @@ bool gr_upkeep_next_exchange(struct gr_node *node,
 {
     struct gr_strict *strict = node->strict;
     for (uint32_t p = 0; strict != NULL && strict->exchanges > 0 && p < node->ring->partitions;
-         p++) {
+        p++) {
         struct gr_strict_partition *at = &strict->partition[p];
         if (!at->wants_exchange)
             continue;

@@ -101,7 +101,7 @@ static void apply_rules(
     struct gr_writer text;
     gr_writer_init(&text, RULES_BYTES_MAX);
     for (uint32_t at = 3;
-         at < cmd->arg_count && !cmd->failed && !cmd->waiting && next_rule(cmd, &at, &text);) {
+        at < cmd->arg_count && !cmd->failed && !cmd->waiting && next_rule(cmd, &at, &text);) {
         struct gr_bytes rule = gr_writer_bytes(&text);
         const char *why = gr_redis_is_password(rule) ? apply_password(session, cmd, user, rule)
                                                      : gr_user_apply(user, rule);
@@ -324,7 +324,7 @@ static size_t reply_category(const struct gr_resp *resp, uint32_t category)
 {
     size_t count = 0;
     for (const struct gr_redis_spec *top = gr_redis_table;
-         top < gr_redis_table + gr_redis_table_count; top++)
+        top < gr_redis_table + gr_redis_table_count; top++)
         for (int i = -1; i < top->sub_count; i++) {
             const struct gr_redis_spec *spec = i < 0 ? top : &top->sub[i];
             bool has = gr_redis_granted_by(spec) & category;

@@ -85,7 +85,7 @@ static uint16_t order_of(const struct gr_layout *layout, uint16_t *ret)
         if (layout->member[m].out)
             continue;
         for (; at > 0 && is_shown_before(layout->member[m].name, layout->member[ret[at - 1]].name);
-             at--)
+            at--)
             ret[at] = ret[at - 1];
         ret[at] = m;
         count++;

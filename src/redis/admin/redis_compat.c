@@ -137,7 +137,7 @@ static void print_spec(struct gr_writer *to, const struct gr_redis_spec *spec, b
 static void print_table(struct gr_writer *to, bool differs)
 {
     for (const struct gr_redis_spec *spec = gr_redis_table;
-         spec < gr_redis_table + gr_redis_table_count; spec++) {
+        spec < gr_redis_table + gr_redis_table_count; spec++) {
         print_spec(to, spec, differs);
         for (uint32_t i = 0; i < spec->sub_count; i++)
             print_spec(to, &spec->sub[i], differs);

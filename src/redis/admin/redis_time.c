@@ -48,7 +48,7 @@ struct gr_redis_command *gr_redis_time_locks(
         return NULL;
     uint32_t capacity = 0;
     for (const struct gr_list_node *at = tx->unlocked; at != NULL && capacity < KEYS_MAX;
-         at = at->after)
+        at = at->after)
         capacity =
             GR_MIN(capacity + ((const struct gr_redis_queued *)at)->count, (uint32_t)KEYS_MAX);
     struct gr_redis_command *locks = gr_redis_command_of(session, NULL, 0, false);
@@ -58,7 +58,7 @@ struct gr_redis_command *gr_redis_time_locks(
     locks->ask = (struct gr_request){.op = GR_OP_UPDATE, .verb = GR_VERB_LOAD};
     locks->key = gr_arena_array(&locks->arena, struct gr_key, capacity);
     for (const struct gr_list_node *at = tx->unlocked; at != NULL && locks->total < capacity;
-         at = at->after) {
+        at = at->after) {
         const struct gr_redis_queued *queued = (const struct gr_redis_queued *)at;
         if (gr_redis_ends_lookahead(queued))
             break;

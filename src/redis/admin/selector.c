@@ -90,7 +90,7 @@ bool gr_selector_reaches(
     const struct gr_selector *selector, const struct gr_bytes *key, unsigned access)
 {
     for (const struct gr_list_node *at = selector->rules[GR_GRANT_KEYS].first; at != NULL;
-         at = at->after) {
+        at = at->after) {
         const struct rule *rule = (const struct rule *)at;
         if ((rule->access & access) == access &&
             (key != NULL ? gr_glob(rule->text, *key, false) : gr_redis_is(rule->text, "*")))
@@ -102,7 +102,7 @@ bool gr_selector_reaches(
 bool gr_selector_hears(const struct gr_selector *selector, struct gr_bytes name, bool is_pattern)
 {
     for (const struct gr_list_node *at = selector->rules[GR_GRANT_CHANNELS].first; at != NULL;
-         at = at->after) {
+        at = at->after) {
         struct gr_bytes rule = ((const struct rule *)at)->text;
         if (is_pattern ? gr_bytes_equal(rule, name) : gr_glob(rule, name, false)) // selector-5
             return true;
@@ -221,7 +221,7 @@ bool gr_selector_runs(const struct gr_selector *selector, const struct gr_attemp
     uint32_t granted_by = gr_redis_granted_by(attempt->spec);
     bool runs = selector->all[GR_GRANT_COMMANDS];
     for (const struct gr_list_node *at = selector->rules[GR_GRANT_COMMANDS].first; at != NULL;
-         at = at->after) {
+        at = at->after) {
         const struct rule *rule = (const struct rule *)at;
         bool named = rule->spec == attempt->spec || rule->spec == attempt->top;
         if (named && rule->first.size > 0)

@@ -228,7 +228,7 @@ void gr_users_take(struct gr_users *users, uint64_t id, struct gr_bytes value)
 void gr_users_load(struct gr_users *users, const struct gr_facts *facts)
 {
     for (const struct gr_known *user = NULL;
-         (user = gr_facts_next(facts, GR_FACT_USER, user)) != NULL;)
+        (user = gr_facts_next(facts, GR_FACT_USER, user)) != NULL;)
         gr_users_take(users, user->key, gr_bytes(user->value, user->size));
 }
 

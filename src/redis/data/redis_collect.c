@@ -198,7 +198,7 @@ struct gr_request gr_redis_next_batch(struct gr_request *rest)
     for (size_t bytes = 0; count < GR_MIN(rest->scope.count, GR_BATCH_ELEMENTS / parts) &&
                            bytes <= GR_BATCH_BYTES / parts &&
                            (count == 0 || gr_bytes_compare(name[count - 1], name[count]) < 0);
-         count++)
+        count++)
         bytes += name[count].size + (rest->values == NULL ? 0 : rest->values[count].size);
     batch.scope.count = count;
     rest->essential = true; // redis_collect-3

@@ -11,6 +11,7 @@
 // Owns nothing: see redis.c.
 #include "redis/data/redis_time.h"
 
+#include <stdckdint.h>
 #include <string.h>
 
 enum gr_redis_time_word gr_redis_time_word(struct gr_bytes word)
@@ -46,9 +47,9 @@ static struct gr_wall now(const struct gr_redis *session)
 static bool to_wall(const struct gr_redis *session, enum gr_redis_time_word what, int64_t number,
     struct gr_wall *ret)
 {
-    if (in_seconds(what) && __builtin_mul_overflow(number, (int64_t)1000, &number))
+    if (in_seconds(what) && ckd_mul(&number, number, 1000))
         return false;
-    if (from_now(what) && __builtin_add_overflow(number, now(session).ms, &number))
+    if (from_now(what) && ckd_add(&number, number, now(session).ms))
         return false;
     ret->ms = number;
     return true;

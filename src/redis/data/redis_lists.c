@@ -150,7 +150,7 @@ GR_REDIS_PREPARE(ltrim)
         return;
     struct gr_section section = gr_section_all(GR_ORDER_SCORE);
     if (start == 0 && stop < 0) {
-        section = gr_section_first((uint64_t) - (stop + 1), true);
+        section = gr_section_first((uint64_t)-(stop + 1), true);
     } else if (start == 0) {
         section.start = stop + (stop < INT64_MAX);
     } else if (stop == -1 && start > 0) {

@@ -14,7 +14,7 @@
 
 enum { OVERHEAD_BYTES = 200, SESSION_BYTES_MAX = 32 << 20, NODE_BYTES_MAX = 256 << 20 };
 
-_Static_assert(sizeof(struct gr_topic) + sizeof(struct gr_subscription) <= OVERHEAD_BYTES,
+static_assert(sizeof(struct gr_topic) + sizeof(struct gr_subscription) <= OVERHEAD_BYTES,
     "a subscription is charged at least its memory");
 
 struct gr_topic *gr_pubsub_topic(

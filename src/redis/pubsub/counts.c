@@ -22,7 +22,7 @@ struct gr_remote_count {
     uint32_t count;
 };
 
-_Static_assert(sizeof(struct gr_topic) + sizeof(struct gr_remote_count) <= OVERHEAD_BYTES,
+static_assert(sizeof(struct gr_topic) + sizeof(struct gr_remote_count) <= OVERHEAD_BYTES,
     "a count is charged at least its memory");
 
 // ---- this node's counts (counts-1) -----------------------------------------------------------

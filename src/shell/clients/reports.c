@@ -94,7 +94,7 @@ void gr_reports_ask(struct gr_server *server, uint64_t id, enum gr_report report
         request->member[request->count++] = member;
         *entry = (struct gr_member_report){
             .name = (const char *)gr_arena_copy(&request->arena, gr_bytes(name, strlen(name) + 1))
-                        .data};
+                .data};
         if (member == 0)
             entry->reply = run(server, report, user, &request->arena);
         else

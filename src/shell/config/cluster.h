@@ -61,7 +61,7 @@ void gr_cluster_deinit(struct gr_cluster *cluster);
 
 // On failure *ret_cluster is untouched and ret_why holds one sentence that names file and line:
 // GR_ERR_NOT_FOUND, GR_ERR_IO, GR_ERR_INVALID, GR_ERR_FORMAT (made by a newer program).
-GR_MUST_USE enum gr_err gr_cluster_read(
+[[nodiscard]] enum gr_err gr_cluster_read(
     const char *path, struct gr_cluster *ret_cluster, char *ret_why, size_t why_size);
 // Restricts a file that every account can access to its owner. Call it after a successful read, so
 // that no other file is changed. False: that is not permitted, and ret_why has the remedy.
@@ -69,7 +69,7 @@ bool gr_cluster_protect(const char *path, char *ret_why, size_t why_size);
 // Appends the text of the file.
 void gr_cluster_print(struct gr_writer *out, const struct gr_cluster *cluster);
 // Written beside, synced, and moved into place: a reader sees the old file or the new one, whole.
-GR_MUST_USE enum gr_err gr_cluster_write(
+[[nodiscard]] enum gr_err gr_cluster_write(
     const char *path, const struct gr_cluster *cluster, char *ret_why, size_t why_size);
 
 // True if a cluster file can have a line with this key.

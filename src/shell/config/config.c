@@ -103,7 +103,7 @@ static bool is_host_list(const char *text)
 
 // ---- the table -------------------------------------------------------------------------------
 
-_Static_assert(
+static_assert(
     GR_NAME_BYTES_MAX == 63 && GR_CONFIG_TEXT_MAX == 1024 && GR_CONFIG_HOSTS_BYTES_MAX == 700,
     "the descriptions of the types name these limits");
 
@@ -112,7 +112,7 @@ _Static_assert(
 #define CHOICE(words)             GR_PARAM_CHOICES(words), .allowed = "one of: " words
 #define BOOLEAN                   .type = GR_PARAM_BOOLEAN
 #define TEXT(check, description)  .is_valid = (check), .allowed = description
-#define LABEL                     TEXT(is_label, "at most 63 printable ASCII characters, without spaces")
+#define LABEL TEXT(is_label, "at most 63 printable ASCII characters, without spaces")
 #define PATH                                                                                       \
     TEXT(is_path,                                                                                  \
         "a path of at most 1023 bytes that does not start with ~ or $ (they are not expanded)")
@@ -373,7 +373,7 @@ static enum gr_err read_flags(struct gr_config *config, int argc, char *const *a
     gr_flags_add(&flags, &(struct gr_param){.name = "config"}, GR_SETTING_COUNT);
     enum gr_err err = GR_OK;
     for (enum gr_flag_result result;
-         err == GR_OK && (result = gr_flags_next(&flags)) != GR_FLAG_END;) {
+        err == GR_OK && (result = gr_flags_next(&flags)) != GR_FLAG_END;) {
         if (result == GR_FLAG_ARGUMENT || flags.word[1] != '-') {
             snprintf(ret_why, why_size,
                 "unexpected argument \"%.60s\"; write settings as --key value.", flags.word);

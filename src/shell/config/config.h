@@ -138,24 +138,24 @@ void gr_config_init_for(struct gr_config *config, uint64_t memory);
 // Each of these changes the settings that it finds; on failure those before the fault are changed
 // and ret_why (why_size bytes; GR_WHY_BYTES is enough) holds the sentence. GR_ERR_INVALID, or
 // GR_ERR_NOT_FOUND and GR_ERR_IO when a file cannot be read.
-GR_MUST_USE enum gr_err gr_config_set(struct gr_config *config, const char *name, const char *text,
-    const char *origin, char *ret_why, size_t why_size);
+[[nodiscard]] enum gr_err gr_config_set(struct gr_config *config, const char *name,
+    const char *text, const char *origin, char *ret_why, size_t why_size);
 // Settings from a file. A key that stands there twice is an error that names both lines.
-GR_MUST_USE enum gr_err gr_config_read_file(
+[[nodiscard]] enum gr_err gr_config_read_file(
     struct gr_config *config, const char *path, char *ret_why, size_t why_size);
 // GRAMME_KEY variables of `environment` (NULL at its end). GRAMME_CONFIG is not a setting and is
 // skipped. Others write into that name space too: Kubernetes and Docker's links name variables
 // after every service, so that one called `gramme` brings GRAMME_PORT and more. What is no setting
 // is left out and named in config->strange.
-GR_MUST_USE enum gr_err gr_config_read_environment(
+[[nodiscard]] enum gr_err gr_config_read_environment(
     struct gr_config *config, char *const *environment, char *ret_why, size_t why_size);
 // The flags of flags.h. A boolean may also have its value in the next word, and means yes without
 // one. Everything in argv[0..argc) must be a setting; --config FILE is skipped.
-GR_MUST_USE enum gr_err gr_config_read_flags(
+[[nodiscard]] enum gr_err gr_config_read_flags(
     struct gr_config *config, int argc, char *const *argv, char *ret_why, size_t why_size);
 // All of it in rising order: defaults, the file that --config or GRAMME_CONFIG names (if any), the
 // environment, the flags. argv[0] is the first flag, not the program.
-GR_MUST_USE enum gr_err gr_config_load(struct gr_config *config, int argc, char *const *argv,
+[[nodiscard]] enum gr_err gr_config_load(struct gr_config *config, int argc, char *const *argv,
     char *const *environment, char *ret_why, size_t why_size);
 
 // The address of a PLACES list whose turn it is, from 0. False: there are not so many.
@@ -170,7 +170,7 @@ bool gr_config_is_lenient(const struct gr_config *config);
 // It has the letters of a name of the DNS, or of an address.
 bool gr_config_is_host(const char *text);
 // Others could reach a node there: it does not mean all addresses of its machine. Else GR_ERR_INVALID, and what to set.
-GR_MUST_USE enum gr_err gr_config_check_address(
+[[nodiscard]] enum gr_err gr_config_check_address(
     enum gr_setting setting, const char *text, char *ret_why, size_t why_size);
 // Names the cluster file in the data directory, if no other is named.
 void gr_config_find_cluster(struct gr_config *config);

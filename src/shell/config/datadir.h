@@ -39,22 +39,22 @@ struct gr_datadir {
 
 void gr_datadir_file(const char *dir, const char *name, char ret[GR_DATADIR_PATH_BYTES]);
 // For files that come before a node's first start: it is a data directory, or is made to become one. Errors as below.
-GR_MUST_USE enum gr_err gr_datadir_prepare(const char *path, char *ret_why, size_t why_size);
+[[nodiscard]] enum gr_err gr_datadir_prepare(const char *path, char *ret_why, size_t why_size);
 // Opens the directory for the member `name` of the cluster, or makes it (one level) when it is not
 // there or empty. A store that forgets everything (engine "memory") gets a new store id each time.
 // On failure nothing is held and ret_why holds one sentence that says what to do: GR_ERR_LOCKED
 // (another process), GR_ERR_FORMAT (a newer format, another cluster, member or engine),
 // GR_ERR_INVALID (not a data directory, or its IDENTITY is damaged), GR_ERR_NOT_FOUND, GR_ERR_IO,
 // GR_ERR_NO_SPACE.
-GR_MUST_USE enum gr_err gr_datadir_open(const char *path, const struct gr_cluster *cluster,
+[[nodiscard]] enum gr_err gr_datadir_open(const char *path, const struct gr_cluster *cluster,
     const char *name, const char *engine, struct gr_datadir *ret, char *ret_why, size_t why_size);
 // The store is another one from now on: writes a new store id into IDENTITY. Arguments as above.
-GR_MUST_USE enum gr_err gr_datadir_new_store(struct gr_datadir *datadir,
+[[nodiscard]] enum gr_err gr_datadir_new_store(struct gr_datadir *datadir,
     const struct gr_cluster *cluster, const char *name, const char *engine, char *ret_why,
     size_t why_size);
 // Durable when this returns: the directory has `format`, which must not be below its current one.
 // Needs no space on the disk. GR_ERR_INVALID (IDENTITY was changed by hand), or as of gr_file_read.
-GR_MUST_USE enum gr_err gr_datadir_raise(
+[[nodiscard]] enum gr_err gr_datadir_raise(
     struct gr_datadir *datadir, uint64_t format, char *ret_why, size_t why_size);
 // What a directory says that it is.
 struct gr_datadir_about {
@@ -66,7 +66,7 @@ struct gr_datadir_about {
 };
 // Takes the lock of a data directory without changing anything in it, and reads what it is. Errors
 // as of gr_datadir_open.
-GR_MUST_USE enum gr_err gr_datadir_inspect(const char *path, struct gr_datadir *ret,
+[[nodiscard]] enum gr_err gr_datadir_inspect(const char *path, struct gr_datadir *ret,
     struct gr_datadir_about *ret_about, char *ret_why, size_t why_size);
 // Records that a node uses the open directory, or that it has shut down cleanly. Returns the previous
 // state. The record is only for the log, so a failure to write it is ignored.
@@ -76,11 +76,11 @@ void gr_datadir_close(struct gr_datadir *datadir);
 
 // The number of the last run, 0 if there was none. GR_ERR_CORRUPT, or what reading gave; ret_why
 // holds one sentence then.
-GR_MUST_USE enum gr_err gr_datadir_last_run(
+[[nodiscard]] enum gr_err gr_datadir_last_run(
     struct gr_store *store, uint32_t *ret_number, char *ret_why, size_t why_size);
 // Begins a run of an open store: the next run number and 32 random bits, durable in the store when
 // this returns. On failure ret_why holds one sentence.
-GR_MUST_USE enum gr_err gr_datadir_begin_run(
+[[nodiscard]] enum gr_err gr_datadir_begin_run(
     struct gr_store *store, uint64_t *ret_run, char *ret_why, size_t why_size);
 
 #endif

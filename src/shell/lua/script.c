@@ -57,7 +57,7 @@ enum {
     BUSY_STEPS = 5, // A node with fewer events during REST_PART_NS is idle.
 };
 
-_Static_assert(
+static_assert(
     (int)GR_SCRIPT_NAME_BYTES == (int)GR_TALK_SCRIPT_NAME_BYTES, "a SHA-1 in hexadecimal");
 
 // ---- what is known ---------------------------------------------------------------------------

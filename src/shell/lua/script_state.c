@@ -37,7 +37,7 @@ struct gr_script_state {
     size_t image_size, image_bytes; // `used` and script.bytes when the image was taken
     size_t used;                    // bytes of `heap`
     size_t outside;                 // blocks from malloc
-    _Alignas(ALIGN) uint8_t heap[];
+    alignas(ALIGN) uint8_t heap[];
 };
 
 static bool is_in_heap(const struct gr_script_state *state, const void *block)

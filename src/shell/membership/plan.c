@@ -287,7 +287,7 @@ static void look_at_lost(struct gr_server *server, struct gr_plan *plan)
 {
     struct gr_lost *lost = gr_arena_array(&plan->arena, struct gr_lost, GR_LAYOUT_STEPS_MAX);
     for (const struct gr_known *known = NULL;
-         (known = gr_facts_next(facts_of(server), GR_FACT_LOST, known)) != NULL;)
+        (known = gr_facts_next(facts_of(server), GR_FACT_LOST, known)) != NULL;)
         if (plan->view.lost_count < GR_LAYOUT_STEPS_MAX &&
             gr_lost_decode(gr_bytes(known->value, known->size), &lost[plan->view.lost_count]) ==
                 GR_OK)
@@ -643,7 +643,7 @@ void gr_plan_replaced(
     const struct gr_layout_step *was = &old->step[old->step_count - 1];
     const struct gr_layout_step *is = &new->step[new->step_count - 1];
     for (uint32_t i = 0; i < new->step_count; i++)
-        if (new->step[i].version == was->version &&new->step[i].hash == was->hash)
+        if (new->step[i].version == was->version && new->step[i].hash == was->hash)
             return;
     // So many steps later nobody can tell any more.
     if (new->step[0].version > was->version)

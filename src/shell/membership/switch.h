@@ -22,6 +22,6 @@ void gr_switch_take(struct gr_server *server);
 // The same when the process begins; it also raises a directory of an older format. On failure
 // ret_why holds one sentence: GR_ERR_INVALID (its settings do not fit any more), or as of
 // gr_datadir_raise.
-GR_MUST_USE enum gr_err gr_switch_open(struct gr_server *server, char *ret_why, size_t why_size);
+[[nodiscard]] enum gr_err gr_switch_open(struct gr_server *server, char *ret_why, size_t why_size);
 
 #endif

@@ -64,7 +64,7 @@ const char *gr_address_find(const struct gr_address *address, struct gr_addresse
         return gai_strerror(failed);
     memset(ret, 0, sizeof(*ret));
     for (const struct addrinfo *at = found; at != NULL && ret->count < GR_ADDRESSES_MAX;
-         at = at->ai_next) {
+        at = at->ai_next) {
         struct sockaddr_storage one = {0};
         memcpy(&one, at->ai_addr, GR_MIN(at->ai_addrlen, sizeof(one)));
         if (!is_there(ret, &one))

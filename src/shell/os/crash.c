@@ -32,7 +32,7 @@ static const char *source_commit;
 static atomic_int first_signal;
 
 // crash-1.
-static _Noreturn void end_process(void)
+[[noreturn]] static void end_process(void)
 {
     sigset_t pending;
     sigemptyset(&pending);

@@ -2,8 +2,6 @@
 #ifndef GR_SHELL_CRASH_H
 #define GR_SHELL_CRASH_H
 
-#include <stdbool.h>
-
 // Installs the handlers of the fatal signals. Call it once, on the main thread, after gr_log_open.
 // `commit` must stay valid.
 void gr_crash_install(const char *commit);

@@ -5,6 +5,7 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <openssl/crypto.h>
+#include <stdckdint.h>
 #include <stdio.h>
 #include <string.h>
 #include <sys/stat.h>
@@ -192,8 +193,7 @@ bool gr_text_parse_number(const char *text, uint64_t least, uint64_t most, uint6
     for (; *text != '\0'; text++) {
         if (*text < '0' || *text > '9')
             return false;
-        if (__builtin_mul_overflow(number, (uint64_t)10, &number) ||
-            __builtin_add_overflow(number, (uint64_t)(*text - '0'), &number))
+        if (ckd_mul(&number, number, 10) || ckd_add(&number, number, *text - '0'))
             return false;
     }
     if (number < least || number > most)

@@ -27,11 +27,11 @@ struct gr_lines {
 
 // Reads the whole file. `path` is borrowed. On failure ret_why holds the sentence of gr_file_read, and
 // there is nothing to close.
-GR_MUST_USE enum gr_err gr_lines_open(
+[[nodiscard]] enum gr_err gr_lines_open(
     struct gr_lines *lines, const char *path, size_t bytes_max, char *ret_why, size_t why_size);
 // Reads the next line that has a key. GR_ERR_NOT_FOUND: there is none. GR_ERR_INVALID: ret_why has
 // the reason.
-GR_MUST_USE enum gr_err gr_lines_next(struct gr_lines *lines, char *ret_why, size_t why_size);
+[[nodiscard]] enum gr_err gr_lines_next(struct gr_lines *lines, char *ret_why, size_t why_size);
 // Wipes the text, which can contain a secret.
 void gr_lines_close(struct gr_lines *lines);
 

@@ -11,7 +11,6 @@
 #ifndef GR_SHELL_LOG_H
 #define GR_SHELL_LOG_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

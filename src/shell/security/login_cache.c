@@ -35,7 +35,7 @@ static struct gr_login_known *find_verified(
 {
     struct gr_login_known *known = NULL;
     for (struct gr_map_node *at = gr_map_first(&cache->by_mark, hash_of(mark));
-         at != NULL && known == NULL; at = gr_map_again(at))
+        at != NULL && known == NULL; at = gr_map_again(at))
         known = if_same(&GR_CONTAINER(at, struct verified, by_mark)->known, mark);
     return known;
 }

@@ -246,7 +246,7 @@ static bool take_addresses(struct gr_config *config, const char *local, char *wh
          founder = gr_cluster_find(&cluster, gr_config_text(config, GR_SETTING_NAME)) >= 0;
     gr_cluster_deinit(&cluster);
     for (enum gr_setting setting = GR_SETTING_RESP; setting <= GR_SETTING_PEER && !founder;
-         setting++) {
+        setting++) {
         char text[2 * GR_ADDRESS_TEXT_BYTES];
         snprintf(text, sizeof text, "%.*s%s", (int)(strrchr(local, ':') - local), local,
             strrchr(gr_setting_info(setting)->initial, ':'));

@@ -26,7 +26,7 @@ static struct entry *find(const struct gr_batch_index *index, const struct gr_st
     struct gr_bytes key, uint64_t hash)
 {
     for (struct gr_map_node *at = gr_map_first(&index->rows, hash); at != NULL;
-         at = gr_map_again(at)) {
+        at = gr_map_again(at)) {
         struct entry *entry = GR_CONTAINER(at, struct entry, by_key);
         if (gr_bytes_equal(change_at(batch, entry->offset).key, key))
             return entry;

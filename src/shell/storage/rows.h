@@ -16,7 +16,7 @@ struct gr_rows_visitor {
 // Visits every row of the snapshot. Where the engine reports damage it looks for the next place
 // from which it can read. Returns GR_OK at the end, or when the visitor has had enough;
 // GR_ERR_CORRUPT when there was no such place (the last gap says from where on); GR_ERR_IO at once.
-GR_MUST_USE enum gr_err gr_rows_walk(struct gr_store *store, struct gr_store_snapshot *snapshot,
+[[nodiscard]] enum gr_err gr_rows_walk(struct gr_store *store, struct gr_store_snapshot *snapshot,
     const struct gr_rows_visitor *visitor);
 
 #endif

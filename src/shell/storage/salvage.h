@@ -34,7 +34,7 @@ struct gr_salvage_done {
 
 // Asks for it, durably, unless it was asked for already: nobody opens the store again before it is
 // done. `why` is one line.
-GR_MUST_USE enum gr_err gr_salvage_want(
+[[nodiscard]] enum gr_err gr_salvage_want(
     const struct gr_datadir *datadir, const char *why, char *ret_why, size_t why_size);
 bool gr_salvage_wanted(const struct gr_datadir *datadir);
 
@@ -42,7 +42,7 @@ bool gr_salvage_wanted(const struct gr_datadir *datadir);
 // GR_OK there is a store under a new store id (datadir->store_id), and nothing is wanted any more.
 // On failure ret_why holds one sentence, and the next call begins anew: GR_ERR_BUSY (`stop`),
 // GR_ERR_NO_SPACE, GR_ERR_IO, GR_ERR_NOT_FOUND.
-GR_MUST_USE enum gr_err gr_salvage_run(const struct gr_salvage_config *config,
+[[nodiscard]] enum gr_err gr_salvage_run(const struct gr_salvage_config *config,
     struct gr_datadir *datadir, struct gr_salvage_done *ret, char *ret_why, size_t why_size);
 // The last one that was done, if the old store is still there.
 bool gr_salvage_last(const struct gr_datadir *datadir, struct gr_salvage_done *ret);

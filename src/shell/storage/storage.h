@@ -36,7 +36,7 @@ struct gr_storage_config {
 
 // Opens the store and starts the threads. On failure ret_why holds one sentence and nothing is
 // held.
-GR_MUST_USE enum gr_err gr_storage_open(const struct gr_storage_config *config,
+[[nodiscard]] enum gr_err gr_storage_open(const struct gr_storage_config *config,
     struct gr_storage **ret_storage, char *ret_why, size_t why_size);
 // Waits for what is under way on the threads, drops what was not delivered, closes the store
 // without a sync. The memory goes when the loop has run once more.
@@ -55,7 +55,7 @@ void gr_storage_sign(struct gr_storage *storage, struct gr_actor self);
 void gr_storage_keep(struct gr_storage *storage);
 // Feeds clock rows, counts and left-over rows to a node that was not stepped yet. On failure
 // ret_why holds one sentence: GR_ERR_CORRUPT, GR_ERR_FORMAT, GR_ERR_IO.
-GR_MUST_USE enum gr_err gr_storage_load(
+[[nodiscard]] enum gr_err gr_storage_load(
     struct gr_storage *storage, struct gr_node *node, char *ret_why, size_t why_size);
 
 // The three effects; everything is copied.

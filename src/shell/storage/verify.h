@@ -24,7 +24,7 @@ struct gr_verify_counts {
 // Looks at the store of a data directory, of which nothing is changed; takes its lock meanwhile.
 // GR_OK when all of it was looked at, whatever was found. Else ret_why holds one sentence:
 // GR_ERR_LOCKED (a node runs), GR_ERR_NOT_FOUND, GR_ERR_FORMAT, GR_ERR_INVALID, GR_ERR_IO.
-GR_MUST_USE enum gr_err gr_verify_directory(const char *path,
+[[nodiscard]] enum gr_err gr_verify_directory(const char *path,
     void (*found)(void *host, const struct gr_verify_line *line), void *host,
     struct gr_verify_counts *ret_counts, char *ret_why, size_t why_size);
 

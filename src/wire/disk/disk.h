@@ -129,13 +129,13 @@ struct gr_disk_range gr_disk_range_due(
 bool gr_disk_is_sound(struct gr_bytes row_key, struct gr_bytes value);
 // A key's own row: its record as stored, or, if its elements have rows, the part without any. Values are borrowed from `value`, arrays are in `arena`; with `bare` the
 // values of a row in GR_DISK_FORMAT are left out (the row is still checked whole). row_key may be borrowed from anywhere.
-GR_MUST_USE enum gr_err gr_disk_read_record(struct gr_bytes row_key, struct gr_bytes value,
+[[nodiscard]] enum gr_err gr_disk_read_record(struct gr_bytes row_key, struct gr_bytes value,
     bool bare, struct gr_arena *arena, struct gr_record *ret);
 // The key of a record's row; bucket and key are borrowed from row_key.
-GR_MUST_USE enum gr_err gr_disk_read_record_key(struct gr_bytes row_key, struct gr_key *ret);
+[[nodiscard]] enum gr_err gr_disk_read_record_key(struct gr_bytes row_key, struct gr_key *ret);
 // A clock row; intervals are in `arena`. Feed it to gr_node_load_clock as 1..base (if base > 0) and
 // its intervals.
-GR_MUST_USE enum gr_err gr_disk_read_clock(struct gr_bytes row_key, struct gr_bytes value,
+[[nodiscard]] enum gr_err gr_disk_read_clock(struct gr_bytes row_key, struct gr_bytes value,
     struct gr_arena *arena, uint32_t *ret_partition, struct gr_clock_row *ret_row);
 // What a partition's records are when counted and added up, and the last dot that a run of
 // this store drew there: counter 0 means that the run that wrote the row last had drawn none.
@@ -144,32 +144,32 @@ struct gr_disk_partition {
     struct gr_sum sum;
     struct gr_dot last;
 };
-GR_MUST_USE enum gr_err gr_disk_read_partition(struct gr_bytes row_key, struct gr_bytes value,
+[[nodiscard]] enum gr_err gr_disk_read_partition(struct gr_bytes row_key, struct gr_bytes value,
     uint32_t *ret_partition, struct gr_disk_partition *ret);
 // *ret_minute: the instant, a whole minute, at which the key's sibling is surely due.
-GR_MUST_USE enum gr_err gr_disk_read_due(
+[[nodiscard]] enum gr_err gr_disk_read_due(
     struct gr_bytes row_key, struct gr_wall *ret_minute, struct gr_key *ret_key);
-GR_MUST_USE enum gr_err gr_disk_read_leftover(
+[[nodiscard]] enum gr_err gr_disk_read_leftover(
     struct gr_bytes row_key, uint32_t *ret_partition, struct gr_key *ret_key);
 // Bucket, key and value are borrowed; arrays are in `arena`.
-GR_MUST_USE enum gr_err gr_disk_read_hint(
+[[nodiscard]] enum gr_err gr_disk_read_hint(
     struct gr_bytes row_key, struct gr_bytes value, struct gr_arena *arena, struct gr_hint *ret);
 
-GR_MUST_USE enum gr_err gr_disk_read_pending(struct gr_bytes row_key, struct gr_bytes value,
+[[nodiscard]] enum gr_err gr_disk_read_pending(struct gr_bytes row_key, struct gr_bytes value,
     struct gr_arena *arena, struct gr_pending_row *ret);
 
-GR_MUST_USE enum gr_err gr_disk_read_holds(
+[[nodiscard]] enum gr_err gr_disk_read_holds(
     struct gr_bytes row_key, struct gr_bytes value, struct gr_arena *arena, struct gr_holds *ret);
 // The bucket is borrowed from row_key; the clock's rows are in `arena`.
-GR_MUST_USE enum gr_err gr_disk_read_floor(
+[[nodiscard]] enum gr_err gr_disk_read_floor(
     struct gr_bytes row_key, struct gr_bytes value, struct gr_arena *arena, struct gr_floor *ret);
 // The clock's rows are in `arena`.
 // Also for a row of GR_DISK_STAGED.
-GR_MUST_USE enum gr_err gr_disk_read_owed(struct gr_bytes row_key, struct gr_bytes value,
+[[nodiscard]] enum gr_err gr_disk_read_owed(struct gr_bytes row_key, struct gr_bytes value,
     struct gr_arena *arena, uint32_t *ret_partition, struct gr_clock *ret_owed);
 
 // Keys and values are borrowed; arrays are in `arena`. *ret_partition is set for a corrupt value too.
-GR_MUST_USE enum gr_err gr_disk_read_voter(struct gr_bytes row_key, struct gr_bytes value,
+[[nodiscard]] enum gr_err gr_disk_read_voter(struct gr_bytes row_key, struct gr_bytes value,
     struct gr_arena *arena, uint32_t *ret_partition, struct gr_voter_row *ret);
 
 // ---- collections (disk_folder.c, disk_gather.c, disk_section.c) ----------------------------------
@@ -196,8 +196,9 @@ struct gr_disk_source {
 
 // A key with the elements of that scope, all in `arena`. An inline collection is returned complete and
 // with its values, whatever was asked for. Errors: those of the source; GR_ERR_CORRUPT.
-GR_MUST_USE enum gr_err gr_disk_read(const struct gr_disk_source *source, const struct gr_key *key,
-    const struct gr_scope *scope, bool bare, struct gr_arena *arena, struct gr_record *ret);
+[[nodiscard]] enum gr_err gr_disk_read(const struct gr_disk_source *source,
+    const struct gr_key *key, const struct gr_scope *scope, bool bare, struct gr_arena *arena,
+    struct gr_record *ret);
 
 // steps-4. If the key has more than `rows` element and index rows, the key of the next one, in `arena`.
 // Otherwise, or if they cannot be read, nothing.
@@ -205,8 +206,8 @@ struct gr_bytes gr_disk_remains(const struct gr_disk_source *source, const struc
     uint32_t rows, struct gr_arena *arena);
 
 // Answers a GR_SCAN_GARBAGE, in `arena`. Errors: those of the source.
-GR_MUST_USE enum gr_err gr_disk_garbage(const struct gr_disk_source *source, struct gr_bytes after,
-    uint32_t limit, struct gr_arena *arena, struct gr_garbage *ret);
+[[nodiscard]] enum gr_err gr_disk_garbage(const struct gr_disk_source *source,
+    struct gr_bytes after, uint32_t limit, struct gr_arena *arena, struct gr_garbage *ret);
 // It is a valid row of the kind GR_DISK_GARBAGE.
 bool gr_disk_is_garbage_index(struct gr_arena *arena, struct gr_bytes row_key);
 
@@ -227,7 +228,7 @@ struct gr_disk_gather {
     struct gr_disk_heap *heaps; // elements that wait for the rows of their keys
 };
 // GR_ERR_CORRUPT: the row names no key.
-GR_MUST_USE enum gr_err gr_disk_gather_row(
+[[nodiscard]] enum gr_err gr_disk_gather_row(
     struct gr_disk_gather *gather, struct gr_bytes row_key, struct gr_bytes value);
 // The walk ends, between two cursors. Frees; it may be used again.
 void gr_disk_gather_end(struct gr_disk_gather *gather);

@@ -25,7 +25,7 @@ static inline uint32_t gr_disk_sum(struct gr_bytes row_key, uint8_t format, stru
 // A page table is stored as its struct, little-endian. This converts in either direction.
 static inline void gr_disk_swap_pages(struct gr_pages *pages)
 {
-    _Static_assert(sizeof *pages == 3 * 8 + GR_PAGES * (8 + 4), "there is no padding");
+    static_assert(sizeof *pages == 3 * 8 + GR_PAGES * (8 + 4), "there is no padding");
     pages->sum = (struct gr_sum){htole64(pages->sum.low), htole64(pages->sum.high)};
     pages->floors = htole64(pages->floors);
     for (uint32_t i = 0; i < GR_PAGES; i++) {
@@ -38,7 +38,7 @@ static inline void gr_disk_swap_pages(struct gr_pages *pages)
 void gr_disk_put_record(struct gr_writer *value, struct gr_bytes row_key,
     const struct gr_record *record, const struct gr_disk_sink *sink);
 // The value of such a row, whatever its key says. GR_ERR_CORRUPT: it is none.
-GR_MUST_USE enum gr_err gr_disk_take_record(struct gr_bytes row_key, struct gr_bytes value,
+[[nodiscard]] enum gr_err gr_disk_take_record(struct gr_bytes row_key, struct gr_bytes value,
     bool bare, struct gr_arena *arena, struct gr_record *ret);
 // The rows of the elements that a write changes.
 void gr_disk_write_elements(
@@ -92,11 +92,11 @@ bool gr_disk_parse_row(struct gr_disk_row *row);
 void gr_disk_heap_add(
     struct gr_disk_heap *heap, struct gr_arena *arena, const struct gr_disk_row *row);
 // Adds that element, if it has a row.
-GR_MUST_USE enum gr_err gr_disk_heap_get(struct gr_disk_heap *heap,
+[[nodiscard]] enum gr_err gr_disk_heap_get(struct gr_disk_heap *heap,
     const struct gr_disk_source *source, struct gr_arena *arena, enum gr_type type,
     struct gr_bytes name);
 // disk_folder-1. The elements go into the record of their key. `all`: there are no others.
-GR_MUST_USE enum gr_err gr_disk_heap_close(
+[[nodiscard]] enum gr_err gr_disk_heap_close(
     struct gr_disk_heap *heap, struct gr_arena *arena, bool all, struct gr_record *record);
 // Leaves out the values of a record that gr_disk_heap_close has made, except those that hold a rank.
 void gr_disk_make_bare(struct gr_arena *arena, const struct gr_record *record);
@@ -110,14 +110,14 @@ void gr_disk_write_garbage(
 // ---- disk_section.c ------------------------------------------------------------------------------
 
 // Adds the elements of the scope's section to the heap. `all`: the totals of the key.
-GR_MUST_USE enum gr_err gr_disk_read_section(const struct gr_disk_source *source,
+[[nodiscard]] enum gr_err gr_disk_read_section(const struct gr_disk_source *source,
     const struct gr_scope *scope, const struct gr_census *all, struct gr_arena *arena,
     struct gr_disk_heap *heap, const struct gr_window **ret_window);
 // disk_section-2. Narrows the bounds of what the part leaves out.
-GR_MUST_USE enum gr_err gr_disk_tighten(const struct gr_disk_source *source, struct gr_arena *arena,
-    struct gr_disk_heap *heap, struct gr_record *part);
+[[nodiscard]] enum gr_err gr_disk_tighten(const struct gr_disk_source *source,
+    struct gr_arena *arena, struct gr_disk_heap *heap, struct gr_record *part);
 // GR_ERR_CORRUPT if an element of the part lacks its index row.
-GR_MUST_USE enum gr_err gr_disk_check_index(const struct gr_disk_source *source,
+[[nodiscard]] enum gr_err gr_disk_check_index(const struct gr_disk_source *source,
     struct gr_arena *arena, const struct gr_key *key, const struct gr_record *part);
 
 enum { GR_DISK_HINT_DEGRADED = 2 }; // the last byte of such a hint's key, since data format 5

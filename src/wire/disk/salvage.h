@@ -15,7 +15,7 @@ struct gr_salvage {
         int64_t count;        // keys with siblings
         struct gr_sum sum;    // of leaf hashes
         struct gr_clock owed; // what the old clock had seen, as far as it can be read, and more
-    } * partition;
+    } *partition;
     struct gr_disk_gather gather;
     const struct gr_disk_sink *sink; // of the row that is being looked at
     uint64_t records, hints;         // rows kept

@@ -32,7 +32,7 @@ void gr_agreed_encode(
     struct gr_writer *out, enum gr_agreed_key key, const struct gr_agreed *agreed);
 // Accepts only what gr_agreed_encode writes. The version of *ret is 0. After GR_ERR_MALFORMED, *ret
 // is untouched.
-GR_MUST_USE enum gr_err gr_agreed_decode(
+[[nodiscard]] enum gr_err gr_agreed_decode(
     enum gr_agreed_key key, struct gr_bytes bytes, struct gr_agreed *ret);
 
 #endif

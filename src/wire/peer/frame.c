@@ -303,7 +303,7 @@ static bool shows_state(enum gr_message_type type)
 
 static void write_status(struct gr_field_out *out, const struct gr_message *m)
 {
-    _Static_assert((int)GR_ERR_COUNT <= (int)STATUS_BOUNDED, "flags are added to a status");
+    static_assert((int)GR_ERR_COUNT <= (int)STATUS_BOUNDED, "flags are added to a status");
     bool bounded = m->bounded && m->type == GR_MSG_STATE;
     gr_write_u8(out->writer,
         (uint8_t)(m->status | (m->unverified && shows_state(m->type) ? STATUS_UNVERIFIED : 0) |

@@ -88,7 +88,7 @@ bool gr_frame_is_quiet(struct gr_bytes frame_body, uint8_t version, bool *ret_is
 // for progress, *ret_consumed is the size that the whole frame will have, or 0 if that is not known
 // yet. GR_ERR_MALFORMED: the length is impossible or above frame_bytes_max (head included), or the
 // checksum is wrong.
-GR_MUST_USE enum gr_err gr_frame_split(
+[[nodiscard]] enum gr_err gr_frame_split(
     struct gr_bytes input, size_t frame_bytes_max, struct gr_bytes *ret_body, size_t *ret_consumed);
 
 // Parses a body with one message. On success every field of *ret that the type does not use is zero; bytes are
@@ -103,7 +103,7 @@ GR_MUST_USE enum gr_err gr_frame_split(
 // GR_ERR_FORMAT: of that version, and a type that this program does not know; whoever was sent it
 // drops it, as if it had been lost on the way, and the link goes on. GR_ERR_MALFORMED: anything
 // else, another version too. *ret is untouched by both.
-GR_MUST_USE enum gr_err gr_frame_decode(
+[[nodiscard]] enum gr_err gr_frame_decode(
     struct gr_bytes frame_body, uint8_t version, struct gr_arena *arena, struct gr_message *ret);
 
 // The messages of a body, one after the other; GR_ERR_NOT_FOUND: that was all. Set `left` to the body,
@@ -116,7 +116,7 @@ struct gr_frame_messages {
     uint64_t run, to, sequence; // of the message before
     gr_hybrid hybrid;
 };
-GR_MUST_USE enum gr_err gr_frame_next(
+[[nodiscard]] enum gr_err gr_frame_next(
     struct gr_frame_messages *from, struct gr_arena *arena, struct gr_message *ret);
 
 #endif

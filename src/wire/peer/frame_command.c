@@ -109,7 +109,7 @@ static void write_restore(struct gr_writer *w, const struct gr_restore *restore)
     gr_write_varint(w, restore->count);
     gr_write_varint(w, restore->at);
     for (const struct gr_origin *at = restore->origin; at < restore->origin + restore->count;
-         at++) {
+        at++) {
         gr_write_u64(w, at->time);
         gr_write_u64(w, at->id.run);
         gr_write_varint(w, at->id.number);

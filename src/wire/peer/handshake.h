@@ -40,7 +40,7 @@ enum {
 
 // What a node says of itself, and the secret that it does not say.
 struct gr_handshake_identity {
-    uint8_t cluster[16];
+    [[gnu::nonstring]] uint8_t cluster[16];
     struct gr_secrets secrets;
     uint32_t partitions; // Q
     uint8_t durability;  // enum gr_durability of the own cluster file, or GR_HANDSHAKE_AGREED

@@ -121,7 +121,7 @@ void gr_join_welcome(struct gr_writer *out, const struct gr_join_key *key,
     gr_write_block(out, cluster_file);
     for (enum gr_fact_kind kind = GR_FACT_USER; kind <= GR_FACT_AUTHORITY; kind++)
         for (const struct gr_known *known = NULL;
-             (known = gr_facts_next(facts, kind, known)) != NULL;) {
+            (known = gr_facts_next(facts, kind, known)) != NULL;) {
             gr_write_u8(out, known->kind);
             gr_write_u64(out, known->key);
             gr_write_u64(out, known->version);

@@ -56,7 +56,7 @@ void gr_join_ask(struct gr_writer *out, const struct gr_join_key *key, const cha
 // `input` has at least GR_JOIN_MARK_BYTES.
 bool gr_join_is_request(struct gr_bytes input);
 // GR_ERR_NOT_FOUND: more bytes are needed. GR_ERR_INVALID: it is none.
-GR_MUST_USE enum gr_err gr_join_read_request(struct gr_bytes input, struct gr_join_request *ret);
+[[nodiscard]] enum gr_err gr_join_read_request(struct gr_bytes input, struct gr_join_request *ret);
 bool gr_join_proves(const struct gr_join_request *request, const struct gr_join_key *key);
 
 // Of `facts` go those of GR_FACT_USER and GR_FACT_AUTHORITY.

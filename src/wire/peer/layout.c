@@ -491,7 +491,7 @@ static const uint16_t *read_before(
         gr_reader_fail(in);
     if (in->bad)
         return NULL;
-    uint16_t *list = gr_arena_array(arena, uint16_t, (size_t)partitions * n);
+    uint16_t *list = gr_arena_array(arena, uint16_t, (size_t)partitions *n);
     layout->before = list;
     for (uint32_t p = 0; p < partitions && !in->bad; p++) {
         uint16_t *at = list + (size_t)p * n;

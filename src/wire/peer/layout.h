@@ -26,15 +26,15 @@ void gr_word_encode(struct gr_writer *out, const struct gr_word *word);
 // Each parses all of `bytes`: at most GR_FACT_BYTES_MAX, and exactly what encoding makes of some
 // value that is as core/placement/layout.h says. Texts are copied and filled up with zeros; arrays
 // are in `arena`. GR_ERR_MALFORMED: *ret is untouched.
-GR_MUST_USE enum gr_err gr_card_decode(struct gr_bytes bytes, struct gr_card *ret);
-GR_MUST_USE enum gr_err gr_holdings_decode(
+[[nodiscard]] enum gr_err gr_card_decode(struct gr_bytes bytes, struct gr_card *ret);
+[[nodiscard]] enum gr_err gr_holdings_decode(
     struct gr_bytes bytes, struct gr_arena *arena, struct gr_holdings *ret);
-GR_MUST_USE enum gr_err gr_staged_decode(
+[[nodiscard]] enum gr_err gr_staged_decode(
     struct gr_bytes bytes, struct gr_arena *arena, struct gr_staged *ret);
-GR_MUST_USE enum gr_err gr_lost_decode(struct gr_bytes bytes, struct gr_lost *ret);
-GR_MUST_USE enum gr_err gr_word_decode(struct gr_bytes bytes, struct gr_word *ret);
+[[nodiscard]] enum gr_err gr_lost_decode(struct gr_bytes bytes, struct gr_lost *ret);
+[[nodiscard]] enum gr_err gr_word_decode(struct gr_bytes bytes, struct gr_word *ret);
 // The hash of the last step is that of `bytes`, as in the fact that they are the value of.
-GR_MUST_USE enum gr_err gr_layout_decode(
+[[nodiscard]] enum gr_err gr_layout_decode(
     struct gr_bytes bytes, struct gr_arena *arena, struct gr_layout *ret);
 
 #endif

@@ -35,7 +35,7 @@ struct gr_publish {
 
 void gr_publish_encode(struct gr_writer *out, const struct gr_publish *publish);
 // Parses all of `bytes`, and borrows from them. GR_ERR_MALFORMED leaves *ret untouched.
-GR_MUST_USE enum gr_err gr_publish_decode(struct gr_bytes bytes, struct gr_publish *ret);
+[[nodiscard]] enum gr_err gr_publish_decode(struct gr_bytes bytes, struct gr_publish *ret);
 
 // The contents of a RELAY frame. A request asks the receiver to pass on what `origin` publishes.
 struct gr_relayed {
@@ -46,7 +46,7 @@ struct gr_relayed {
 
 void gr_relayed_encode(struct gr_writer *out, const struct gr_relayed *relay);
 // Like gr_publish_decode.
-GR_MUST_USE enum gr_err gr_relayed_decode(struct gr_bytes bytes, struct gr_relayed *ret);
+[[nodiscard]] enum gr_err gr_relayed_decode(struct gr_bytes bytes, struct gr_relayed *ret);
 
 // The three separate namespaces of subscriptions. The numbers are sent.
 enum gr_topic_kind { GR_TOPIC_CHANNEL, GR_TOPIC_PATTERN, GR_TOPIC_SHARD, GR_TOPIC_KINDS };
@@ -60,6 +60,6 @@ struct gr_topic_count {
 
 void gr_topic_count_encode(struct gr_writer *out, const struct gr_topic_count *count);
 // Like gr_publish_decode.
-GR_MUST_USE enum gr_err gr_topic_count_decode(struct gr_bytes bytes, struct gr_topic_count *ret);
+[[nodiscard]] enum gr_err gr_topic_count_decode(struct gr_bytes bytes, struct gr_topic_count *ret);
 
 #endif

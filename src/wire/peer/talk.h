@@ -23,7 +23,7 @@ void gr_talk_encode(struct gr_writer *out, const struct gr_talk *talk);
 // to GR_TALK_MS_MAX, of a machine that is not 0; nothing left over. A kind may be any but 0
 // (core/members/facts.h). GR_ERR_FORMAT: a type of talk that this program does not know; whoever
 // was sent it does as if it had not come. GR_ERR_MALFORMED: it is none. *ret is untouched by both.
-GR_MUST_USE enum gr_err gr_talk_decode(
+[[nodiscard]] enum gr_err gr_talk_decode(
     struct gr_bytes bytes, struct gr_arena *arena, struct gr_talk *ret);
 
 #endif

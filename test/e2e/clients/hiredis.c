@@ -1,7 +1,6 @@
 // hiredis as its users write it: nothing is configured but host and port. Prints one line per case
 // and the sum; the port is the first argument.
 #include <hiredis/hiredis.h>
-#include <stdbool.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
