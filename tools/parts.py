@@ -96,6 +96,8 @@ TABLE = [
     Row("sim/crowd", "full asan"),
     Row("sim/canaries sim/rare-probes sim/overload sim/minimise sim/oracles sim/known-failures", "full"),
 
+    Row("coverage", "full", "tools/coverage"),
+
     # Linters, and the tests of these tools.
     Row("lint", "full", "tools/lint --build {build} --no-analyzer", "lint"),
     Row("lint-changed", "quick", "tools/lint --build {build} --changed", "lint"),

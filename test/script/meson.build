@@ -226,7 +226,7 @@ test(
     'script',
     script_exe,
     args: scripts,
-    suite: 'script',
+    suite: ['script', 'deterministic'],
     protocol: 'tap',
     env: test_env,
     timeout: 60,

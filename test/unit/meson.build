@@ -155,7 +155,8 @@ foreach unit : unit_tests
     test(
         unit[0],
         unit_exe,
-        suite: 'unit',
+        # tools/coverage runs the suite `deterministic`. The shell's tests use threads and clocks.
+        suite: unit[1] in [gr_shell_dep, sim_plan_dep] ? 'unit' : ['unit', 'deterministic'],
         protocol: 'tap',
         env: test_env,
         timeout: 60,
