@@ -567,8 +567,8 @@ static void begin(struct run *run, uint64_t seed, enum gr_canary canary)
             (struct gr_span){0}; // no such store here
         config.canary = canary;
         run->server[n].node = gr_node_new(&config);
-        run->server[n].scheduler = (struct gr_scheduler){
-            .canary = canary, .queue_wait_max = config.queue_wait_max, .is_lone = is_lone};
+        run->server[n].scheduler =
+            (struct gr_scheduler){.queue_wait_max = config.queue_wait_max, .is_lone = is_lone};
     }
     for (int n = 0; n < LOADED_NODES; n++) {
         run->turning = n;

@@ -104,9 +104,6 @@ struct trio_story {
     uint8_t quorum; // R and W
     enum gr_canary notices[4];
 };
-// Whether to run a scenario with this mutation. test/mutations_test lists mutations in TRIO_MUTATIONS,
-// with a space on both sides of each name. Only the first scenario of each is then selected.
-bool trio_selects(enum gr_canary canary);
 // Prints TAP; the exit code.
 int trio_tell(const struct trio_story *story, size_t count);
 

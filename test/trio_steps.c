@@ -32,7 +32,9 @@ const char *trio_take_failure(void)
     return taken;
 }
 
-bool trio_selects(enum gr_canary canary)
+// Whether to run a scenario with this mutation. test/mutations_test lists mutations in TRIO_MUTATIONS,
+// with a space on both sides of each name. Only the first scenario of each is then selected.
+static bool selects(enum gr_canary canary)
 {
     static bool has_run[GR_CANARY_COUNT];
     const char *selected = getenv("TRIO_MUTATIONS");
@@ -162,7 +164,7 @@ int trio_tell(const struct trio_story *story, size_t count)
         for (size_t i = 0;
             i == 0 || (i <= GR_COUNT(at->notices) && at->notices[i - 1] != GR_CANARY_NONE); i++) {
             enum gr_canary canary = i == 0 ? GR_CANARY_NONE : at->notices[i - 1];
-            if (!trio_selects(canary))
+            if (!selects(canary))
                 continue;
             trio_open_story(at->quorum, canary);
             at->tell();

@@ -94,7 +94,7 @@ bool gr_call_goes_on(struct gr_node *node, struct gr_call *call, struct gr_insta
     struct gr_instant silent = gr_instant_after(last, call->timeout), end = gr_call_end(call);
     gr_assert(call->deadline.ns <= end.ns); // call-1
     struct gr_instant until = silent.ns < end.ns ? silent : end;
-    if (gr_instant_reached(node->now, until) || !GR_RULE(node, IMPATIENT))
+    if (gr_instant_reached(node->now, until))
         return false;
     gr_probe(&node->probes, GR_PROBE_CALL_GOES_ON);
     call->deadline = until;

@@ -54,7 +54,7 @@ void gr_node_emit(struct gr_node *node, const struct gr_effect *effect)
     gr_assert(write == NULL || write->record == NULL || !gr_record_empty(write->record));
     gr_assert(write == NULL || write->key.bucket.size == 0 ||
               gr_ring_partition(node->ring, write->key.slot) == write->partition);
-    if (write != NULL && GR_RULE(node, LATE_ROW_MISSED))
+    if (write != NULL)
         note_expiry_rows(node, write);
     time_store(node, effect);
     node->sink->emit(node->sink->host, effect);
@@ -154,7 +154,7 @@ bool gr_node_send(struct gr_node *node, uint16_t peer, struct gr_message *messag
                             : message->type == GR_MSG_DELTA && message->record.folder != NULL;
     if (has_elements && gr_pieces_send(node, peer, message))
         return true;
-    if (node->floored && GR_RULE(node, FLOOR_SILENT))
+    if (node->floored)
         message->floors = floors_of(node, message);
     gr_node_count_given(node, message, true);
     message->run = node->config.run;

@@ -81,7 +81,7 @@ static int64_t link_ns(const struct gr_node *node, uint16_t member)
 {
     const struct gr_health *health = &node->peer[member].health;
     int64_t ns = GR_MAX(health->round_trip.ns - health->shortest.ns, unanswered_ns(node, health));
-    return GR_RULE(node, DISTANCE_DEMOTES) ? GR_MAX(ns, 0) : health->round_trip.ns;
+    return GR_MAX(ns, 0);
 }
 
 // A link can be slow from its first answer on. No distance explains a round trip that makes a peer silent (reach-1).
@@ -94,17 +94,16 @@ static void note_shortest(struct gr_node *node, uint16_t member, struct gr_span 
 }
 
 // health-2. Jitter grows with the distance.
-static int64_t link_floor_ns(const struct gr_node *node, const struct gr_health *health)
+static int64_t link_floor_ns(const struct gr_health *health)
 {
-    return gr_span_ms(LINK_FLOOR_MS).ns +
-           (GR_RULE(node, DISTANCE_DEMOTES) ? health->shortest.ns : 0);
+    return gr_span_ms(LINK_FLOOR_MS).ns + health->shortest.ns;
 }
 
 void gr_health_note_answer(struct gr_node *node, uint16_t member, struct gr_span took)
 {
     struct gr_health *health = &node->peer[member].health;
     note_shortest(node, member, took);
-    if (took.ns - health->shortest.ns > link_floor_ns(node, health))
+    if (took.ns - health->shortest.ns > link_floor_ns(health))
         gr_health_suspect(node, member);
 }
 
@@ -159,7 +158,7 @@ static int64_t recent_peak_ns(const struct gr_node *node, const struct gr_health
 static void note_peak(struct gr_node *node, struct gr_health *health, struct gr_instant sent)
 {
     int64_t ns = health->round_trip.ns - health->shortest.ns;
-    if (ns >= node->config.failover_timeout.ns && GR_RULE(node, PAUSE_IS_LOAD))
+    if (ns >= node->config.failover_timeout.ns)
         health->resumed = node->now;
     if (sent.ns < health->resumed.ns)
         return;
@@ -253,7 +252,7 @@ static struct norm norm_of(const struct gr_node *node, uint16_t member, bool of_
         link[count] = link_ns(node, other);
         store[count++] = store_ns(node, other);
     }
-    if (count == 0 || !GR_RULE(node, HEALTH_ABSOLUTE))
+    if (count == 0)
         return (struct norm){.exists = count > 0};
     return (struct norm){true, median_of(link, count), median_of(store, count)};
 }
@@ -267,7 +266,7 @@ static enum gr_slowness find_lateness(const struct gr_node *node, uint16_t membe
         norm = norm_of(node, member, true);
     int64_t strictness = health->slowness != GR_SLOW_NONE ? 2 : 1;
     int64_t link = strictness * link_ns(node, member), store = strictness * store_ns(node, member);
-    bool is_link_late = link > link_floor_ns(node, health) + FACTOR * norm.link_ns;
+    bool is_link_late = link > link_floor_ns(health) + FACTOR * norm.link_ns;
     bool is_store_late = store > gr_span_ms(GR_STORE_FLOOR_MS).ns + FACTOR * norm.store_ns;
     if (!norm.exists || !(is_link_late || is_store_late))
         return GR_SLOW_NONE;
@@ -280,12 +279,12 @@ static bool shows_life(const struct gr_node *node, uint16_t member)
 {
     const struct gr_peer *peer = &node->peer[member];
     return member == node->config.self || is_within(node, peer->alive, ALIVE_MS) ||
-           is_within(node, peer->health.answered, ALIVE_MS) || !GR_RULE(node, PAUSE_DEMOTES);
+           is_within(node, peer->health.answered, ALIVE_MS);
 }
 
-static int64_t hold_ns(const struct gr_node *node, const struct gr_health *health)
+static int64_t hold_ns(const struct gr_health *health)
 {
-    return GR_RULE(node, HEALTH_FLAPS) ? gr_span_ms(HOLD_MS).ns << health->relapses : 1;
+    return gr_span_ms(HOLD_MS).ns << health->relapses;
 }
 
 static void demote(struct gr_node *node, struct gr_health *health)
@@ -294,7 +293,7 @@ static void demote(struct gr_node *node, struct gr_health *health)
     health->relapses = is_within(node, health->returned, RELAPSE_MS)
                            ? (uint8_t)GR_MIN(health->relapses + 1, RELAPSES_MAX)
                            : 0;
-    health->score.ns = hold_ns(node, health);
+    health->score.ns = hold_ns(health);
 }
 
 // health-3, health-4, health-5.
@@ -315,8 +314,8 @@ static void judge(struct gr_node *node, uint16_t member, int64_t elapsed_ns)
         health->returned = node->now;
         gr_health_suspect(node, member); // the next checks tell it
     } else if (is_demoted) {
-        health->score.ns = GR_MIN(health->score.ns, hold_ns(node, health));
-    } else if (health->score.ns >= gr_span_ms(DEMOTE_MS).ns && GR_RULE(node, NEVER_DEMOTED)) {
+        health->score.ns = GR_MIN(health->score.ns, hold_ns(health));
+    } else if (health->score.ns >= gr_span_ms(DEMOTE_MS).ns) {
         is_demoted = true;
         demote(node, health);
     }
@@ -325,8 +324,7 @@ static void judge(struct gr_node *node, uint16_t member, int64_t elapsed_ns)
                                                  : GR_SLOW_LINK;
     if (late != GR_SLOW_NONE && link_ns(node, member) > node->config.failover_timeout.ns)
         health->overdue_until = gr_instant_after(node->now, gr_span_ms(OVERDUE_MS));
-    health->is_overdue = is_demoted && !gr_instant_reached(node->now, health->overdue_until) &&
-                         GR_RULE(node, NEVER_OVERDUE);
+    health->is_overdue = is_demoted && !gr_instant_reached(node->now, health->overdue_until);
     gr_assert(health->score.ns > 0 || !is_demoted);
     gr_assert(member != node->config.self || (!health->is_overdue && late != GR_SLOW_LINK));
 }
@@ -395,9 +393,9 @@ struct gr_span gr_health_grace(const struct gr_node *node, uint16_t member)
         int64_t peak_ns = recent_peak_ns(node, health);
         if (other != member && node->peer[other].far == node->peer[member].far &&
             is_within(node, health->peak_period, 2 * (int64_t)PEAK_MS))
-            late[count++] = peak_ns > link_floor_ns(node, health) ? peak_ns : 0;
+            late[count++] = peak_ns > link_floor_ns(health) ? peak_ns : 0;
     }
-    int64_t ns = count > 0 && GR_RULE(node, BUSY_IS_SILENT) ? FACTOR * median_of(late, count) : 0;
+    int64_t ns = count > 0 ? FACTOR * median_of(late, count) : 0;
     gr_assert(ns >= 0);
     return (struct gr_span){GR_MIN(ns, 2 * node->config.failover_timeout.ns)};
 }
@@ -405,8 +403,7 @@ struct gr_span gr_health_grace(const struct gr_node *node, uint16_t member)
 bool gr_health_is_backlogged(const struct gr_node *node, uint16_t member)
 {
     const struct gr_health *health = &node->peer[member].health;
-    return health->is_overdue && unanswered_ns(node, health) > node->config.failover_timeout.ns &&
-           GR_RULE(node, BACKLOG_UNBOUNDED);
+    return health->is_overdue && unanswered_ns(node, health) > node->config.failover_timeout.ns;
 }
 
 bool gr_health_counts_last(const struct gr_node *node, uint16_t member)

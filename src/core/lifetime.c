@@ -96,7 +96,7 @@ struct gr_node *gr_node_new(const struct gr_node_config *config)
     gr_adopt_members(node, ring->member_count);
     gr_holder_init(node);
     gr_site_on_ring(node);
-    gr_throttle_init(&node->throttle, &config->background, config->canary);
+    gr_throttle_init(&node->throttle, &config->background);
     node->reach_timer.kind = GR_TIMER_REACH;
     node->health.timer.kind = GR_TIMER_HEALTH;
     node->pending_timer.kind = GR_TIMER_PENDING;

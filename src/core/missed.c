@@ -19,7 +19,7 @@ static bool is_cut_off(const struct gr_node *node, uint16_t member)
 {
     const struct gr_peer *peer = &node->peer[member];
     return !gr_reach_is_reachable(node, member) && !peer->is_down && !peer->draining &&
-           !node->ring->member[member].gone && GR_RULE(node, CUT_UNMARKED);
+           !node->ring->member[member].gone;
 }
 
 void gr_missed_mark(struct gr_node *node)
@@ -29,7 +29,7 @@ void gr_missed_mark(struct gr_node *node)
     node->missed.has_cut_link = false;
     for (uint16_t m = 0; m < node->ring->member_count; m++)
         node->missed.has_cut_link |= is_cut_off(node, m);
-    if (!node->missed.has_cut_link && GR_RULE(node, MARK_UNHURRIED))
+    if (!node->missed.has_cut_link)
         gr_node_call_for(node, GR_TIMER_LAG);
 }
 

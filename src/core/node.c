@@ -66,9 +66,9 @@ static void on_request(struct gr_node *node, const struct gr_request *asked)
     struct gr_request request = *asked;
     request.r = request.r != 0 ? request.r : node->config.r;
     request.w = request.w != 0 ? request.w : node->config.w;
-    if (node->config.pw > request.pw && GR_RULE(node, PW_IGNORED))
+    if (node->config.pw > request.pw)
         request.pw = node->config.pw;
-    if (node->config.pr > request.pr && GR_RULE(node, PR_IGNORED))
+    if (node->config.pr > request.pr)
         request.pr = node->config.pr;
     gr_assert(request.r > 0 && request.w > 0); // or nobody would have to answer
     if (request.transaction.number == 0) {
@@ -143,8 +143,7 @@ static void on_return(struct gr_node *node, uint16_t member)
 {
     gr_ownerless_on_return(node, member);
     gr_claim_on_return(node);
-    if (GR_RULE(node, RETURN_UNMARKED) || node->missed.has_cut_link)
-        gr_missed_mark(node);
+    gr_missed_mark(node);
 }
 
 static void on_reach_timer(struct gr_node *node)

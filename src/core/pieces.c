@@ -189,7 +189,7 @@ void gr_pieces_timer(struct gr_node *node, struct gr_call *call)
         send_next(node, pieces);
         return;
     }
-    if (pieces->message.type == GR_MSG_COMMAND && GR_RULE(node, CUT_COMMIT_KEPT)) // pieces-3
+    if (pieces->message.type == GR_MSG_COMMAND) // pieces-3
         refuse(node, pieces->peer, &pieces->message, GR_ERR_RESTART);
     end(node, pieces);
 }

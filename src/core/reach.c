@@ -53,7 +53,7 @@ bool gr_reach_is_reachable(const struct gr_node *node, uint16_t member)
 // reach-7.
 static bool is_on_probation(const struct gr_node *node, const struct gr_peer *peer)
 {
-    return node->now.ns < peer->probation_ends.ns && GR_RULE(node, NO_PROBATION);
+    return node->now.ns < peer->probation_ends.ns;
 }
 
 static void renew_probation(const struct gr_node *node, struct gr_peer *peer)

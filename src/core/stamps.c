@@ -28,8 +28,7 @@ void gr_stamps_begin(struct gr_node *node)
     node->stamps = memset(gr_hook_memory(NULL, size), 0, size);
     for (uint32_t p = 0; p < node->ring->partitions; p++)
         node->stamps->source[p].member = GR_NO_SOURCE;
-    if (GR_RULE(node, STAMPS_BEGIN_EMPTY))
-        node->stamps->all = node->now;
+    node->stamps->all = node->now;
 }
 
 void gr_stamps_key(struct gr_node *node, uint64_t key_hash)
@@ -41,7 +40,7 @@ void gr_stamps_key(struct gr_node *node, uint64_t key_hash)
 
 void gr_stamps_all(struct gr_node *node)
 {
-    if (node->stamps != NULL && GR_RULE(node, FLUSH_UNSTAMPED))
+    if (node->stamps != NULL)
         node->stamps->all = node->now;
 }
 
@@ -50,8 +49,7 @@ void gr_stamps_set_source(struct gr_node *node, uint32_t partition, uint16_t mem
 {
     gr_assert(partition < node->ring->partitions && member < node->ring->member_count);
     struct gr_source *source = &node->stamps->source[partition];
-    if (source->member != member && source->member != GR_NO_SOURCE &&
-        GR_RULE(node, SOURCE_UNSTAMPED))
+    if (source->member != member && source->member != GR_NO_SOURCE)
         source->since = node->now;
     source->member = member;
 }

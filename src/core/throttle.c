@@ -93,15 +93,13 @@ static void set_rate(struct gr_throttle *throttle, uint64_t rate)
         (uint32_t)GR_MIN(GR_MAX(rate, config->slice_rate_min), config->slice_rate_max);
 }
 
-void gr_throttle_init(
-    struct gr_throttle *throttle, const struct gr_throttle_config *config, enum gr_canary canary)
+void gr_throttle_init(struct gr_throttle *throttle, const struct gr_throttle_config *config)
 {
     gr_assert(config->target.ns > 0 && config->slice_rate_min >= 1);
     gr_assert(config->slice_rate_min <= config->slice_rate_max);
     gr_assert(config->slice_rate_max <= GR_THROTTLE_RATE_MAX);
     memset(throttle, 0, sizeof *throttle);
     throttle->config = *config;
-    throttle->canary = canary;
     set_rate(throttle, config->slice_rate_min);
     for (int work = 0; work < GR_WORK_CLASSES; work++)
         throttle->allowance[work] = throttle->traffic[work] = SLICE;
@@ -151,11 +149,11 @@ struct gr_span gr_throttle_p99(const struct gr_throttle *throttle)
 
 // ---- allowances ------------------------------------------------------------------------------
 
-static int64_t weight_of(const struct gr_throttle *throttle, int work)
+static int64_t weight_of(int work)
 {
 #define WEIGHT(symbol, name, weight) (weight),
     static const uint8_t weight[] = {GR_WORK_TABLE(WEIGHT)};
-    return GR_RULE_OF(throttle->canary, EQUAL_WEIGHTS) ? weight[work] : 1;
+    return weight[work];
 }
 
 // throttle-2. `rate` is in units per second.
@@ -165,28 +163,26 @@ static int64_t burst_of(int64_t rate)
 }
 
 // The weights of the classes that have less than `full`.
-static int64_t weights_below(const struct gr_throttle *throttle, const int64_t *has, int64_t full)
+static int64_t weights_below(const int64_t *has, int64_t full)
 {
     int64_t weights = 0;
     for (int work = 0; work < GR_WORK_CLASSES; work++)
-        weights += has[work] < full ? weight_of(throttle, work) : 0;
+        weights += has[work] < full ? weight_of(work) : 0;
     return weights;
 }
 
 // throttle-7. What a full class cannot take goes to the others in the next pass.
-static void distribute(const struct gr_throttle *throttle, int64_t *has, int64_t rate, int64_t us)
+static void distribute(int64_t *has, int64_t rate, int64_t us)
 {
     int64_t full = burst_of(rate), left = rate * us, weights;
     for (int work = 0; work < GR_WORK_CLASSES; work++)
         has[work] = GR_MIN(has[work], full);
-    while ((weights = weights_below(throttle, has, full)) > 0 && left >= weights) {
+    while ((weights = weights_below(has, full)) > 0 && left >= weights) {
         int64_t part = left / weights;
         for (int work = 0; work < GR_WORK_CLASSES; work++) {
             if (has[work] == full)
                 continue;
-            bool shares = GR_RULE_OF(throttle->canary, STRICT_PRIORITY);
-            int64_t taken =
-                GR_MIN(shares ? part * weight_of(throttle, work) : left, full - has[work]);
+            int64_t taken = GR_MIN(part * weight_of(work), full - has[work]);
             has[work] += taken;
             left -= taken;
         }
@@ -201,7 +197,7 @@ static int64_t cost_rate(const struct gr_throttle *throttle)
 
 static bool is_capped(const struct gr_throttle *throttle)
 {
-    return throttle->config.bandwidth > 0 && GR_RULE_OF(throttle->canary, BANDWIDTH_FREE);
+    return throttle->config.bandwidth > 0;
 }
 
 static void earn(struct gr_throttle *throttle, struct gr_instant now)
@@ -211,9 +207,9 @@ static void earn(struct gr_throttle *throttle, struct gr_instant now)
     if (us == 0)
         return;
     throttle->paid_us = now.ns / 1000;
-    distribute(throttle, throttle->allowance, cost_rate(throttle), us);
+    distribute(throttle->allowance, cost_rate(throttle), us);
     if (is_capped(throttle))
-        distribute(throttle, throttle->traffic, throttle->config.bandwidth, us);
+        distribute(throttle->traffic, throttle->config.bandwidth, us);
 }
 
 static bool is_idle(const struct gr_throttle *throttle, struct gr_instant now)
@@ -231,15 +227,13 @@ static void yield(struct gr_scan_pause *pause, struct gr_instant until, int64_t 
 
 void gr_throttle_on_flush(struct gr_throttle *throttle, struct gr_instant now)
 {
-    if (GR_RULE_OF(throttle->canary, PURGE_UNPAUSED))
-        yield(&throttle->pause[GR_PAUSE_PURGE], gr_instant_after(now, gr_span_ms(FLUSH_MS)),
-            FLUSH_GAP_MS);
+    yield(&throttle->pause[GR_PAUSE_PURGE], gr_instant_after(now, gr_span_ms(FLUSH_MS)),
+        FLUSH_GAP_MS);
 }
 
 void gr_throttle_on_hints(struct gr_throttle *throttle, struct gr_instant until)
 {
-    if (GR_RULE_OF(throttle->canary, HINTS_RACED))
-        yield(&throttle->pause[GR_PAUSE_SCRUB], until, HINTS_GAP_MS);
+    yield(&throttle->pause[GR_PAUSE_SCRUB], until, HINTS_GAP_MS);
 }
 
 void gr_throttle_rest(
@@ -253,8 +247,7 @@ struct gr_instant gr_throttle_scans_at(const struct gr_throttle *throttle, enum 
 {
     const struct gr_scan_pause *pause = &throttle->pause[kind];
     int64_t yields_ns = pause->yields_until.ns;
-    if (GR_RULE_OF(throttle->canary, PURGE_STARVED))
-        yields_ns = GR_MIN(yields_ns, pause->began.ns + pause->gap.ns);
+    yields_ns = GR_MIN(yields_ns, pause->began.ns + pause->gap.ns);
     return (struct gr_instant){GR_MAX(yields_ns, pause->rests_until.ns)};
 }
 
@@ -283,8 +276,6 @@ static int64_t tolerated_ns(const struct gr_throttle *throttle)
 {
     int64_t samples = GR_MAX(throttle->samples / ONE, BUSY_SAMPLES / LIGHT_LOAD_FACTOR);
     samples = GR_MIN(samples, (int64_t)BUSY_SAMPLES * HEAVY_LOAD_FACTOR);
-    if (!GR_RULE_OF(throttle->canary, LOAD_IGNORED))
-        samples = BUSY_SAMPLES;
     return throttle->config.target.ns / TARGET_PART * BUSY_SAMPLES / samples +
            throttle->baseline.ns / BASELINE_PART;
 }
@@ -293,8 +284,7 @@ static int64_t tolerated_ns(const struct gr_throttle *throttle)
 static int64_t rise_ms(const struct gr_throttle *throttle, int64_t unused_slices)
 {
     int64_t credited = throttle->credited * 1000 / USE_MS / GR_SLICE_BYTES;
-    if (credited > unused_slices && GR_RULE_OF(throttle->canary, CREDIT_UNDISTURBING) &&
-        GR_RULE_OF(throttle->canary, BASELINE_CREEPS))
+    if (credited > unused_slices)
         return CREDITED_RISE_MS;
     return throttle->baseline.ns < LOW_BASELINE_MS * MILLION ? LOW_BASELINE_RISE_MS
                                                              : BASELINE_RISE_MS;
@@ -305,17 +295,16 @@ static void follow_delay(struct gr_throttle *throttle, int64_t ms)
 {
     int64_t delay = delay_ns(throttle), least = 2 * (int64_t)throttle->config.slice_rate_min;
     int64_t used = throttle->used * 1000 / USE_MS / GR_SLICE_BYTES;
-    bool is_near_minimum = used <= least || !GR_RULE_OF(throttle->canary, BASELINE_CREEPS);
-    if ((delay < 0 || is_near_minimum) && GR_RULE_OF(throttle->canary, NO_BASELINE))
+    bool is_near_minimum = used <= least;
+    if (delay < 0 || is_near_minimum)
         throttle->baseline.ns +=
             delay -
             faded(delay, ms, delay < 0 ? BASELINE_FALL_MS : rise_ms(throttle, least - used));
     gr_assert(throttle->baseline.ns >= 0);
     int64_t ratio = GR_MIN(tolerated_ns(throttle) * ONE / GR_MAX(delay, 1), (int64_t)ONE * ONE);
     int64_t factor = ratio * ratio / ONE;
-    throttle->is_strained = ratio < ONE && GR_RULE_OF(throttle->canary, NEVER_STRAINED);
-    if (GR_RULE_OF(throttle->canary, NO_SLOW_START))
-        factor = GR_MIN(factor, (int64_t)GROWTH_MAX * ONE);
+    throttle->is_strained = ratio < ONE;
+    factor = GR_MIN(factor, (int64_t)GROWTH_MAX * ONE);
     set_rate(throttle, (uint64_t)(GR_MAX(used, least) * factor / ONE));
 }
 
@@ -385,13 +374,9 @@ void gr_throttle_refused(struct gr_throttle *throttle, struct gr_instant now)
 
 bool gr_throttle_admits(struct gr_throttle *throttle, struct gr_instant now, enum gr_work work)
 {
-    if (!GR_RULE_OF(throttle->canary, NO_CREDIT))
-        throttle->credit[work] = 0;
     advance(throttle, now);
     earn(throttle, now);
     gr_assert(throttle->allowance[work] <= BURST_SLICES_MAX * SLICE); // throttle-2
-    if (!GR_RULE_OF(throttle->canary, STRIP_STARVED) && work == GR_WORK_STRIP)
-        return false;
     return (throttle->allowance[work] > 0 || throttle->credit[work] > 0) &&
            (!is_capped(throttle) || throttle->traffic[work] > 0);
 }
@@ -413,24 +398,23 @@ void gr_throttle_pay(struct gr_throttle *throttle, struct gr_instant now, enum g
 }
 
 // The time until a class that has nothing has a whole slice.
-static int64_t wait_us(
-    const struct gr_throttle *throttle, const int64_t *has, int64_t rate, enum gr_work work)
+static int64_t wait_us(const int64_t *has, int64_t rate, enum gr_work work)
 {
     if (has[work] > 0)
         return 0;
     int64_t alone_us = GR_MIN((SLICE - has[work] + rate - 1) / rate, MILLION);
-    return alone_us * weights_below(throttle, has, burst_of(rate)) / weight_of(throttle, (int)work);
+    return alone_us * weights_below(has, burst_of(rate)) / weight_of((int)work);
 }
 
 struct gr_instant gr_throttle_next(
     const struct gr_throttle *throttle, struct gr_instant now, enum gr_work work)
 {
     enum { CREDIT_US = 10000 }; // credit can arrive at any time
-    int64_t us = wait_us(throttle, throttle->allowance, cost_rate(throttle), work);
+    int64_t us = wait_us(throttle->allowance, cost_rate(throttle), work);
     if (work == GR_WORK_HINTS || work == GR_WORK_EXPIRY || work == GR_WORK_STRIP)
         us = GR_MIN(us, CREDIT_US);
     if (is_capped(throttle))
-        us = GR_MAX(us, wait_us(throttle, throttle->traffic, throttle->config.bandwidth, work));
+        us = GR_MAX(us, wait_us(throttle->traffic, throttle->config.bandwidth, work));
     us = GR_MIN(GR_MAX(us, 1), GR_THROTTLE_LOOK_MS * INT64_C(1000));
     return (struct gr_instant){now.ns + us * 1000};
 }

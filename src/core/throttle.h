@@ -7,7 +7,6 @@
 #define GR_CORE_THROTTLE_H
 
 #include "base/base.h"
-#include "core/canary.h"
 
 enum {
     GR_THROTTLE_LOOK_MS = 250, // the window of the p99
@@ -67,7 +66,6 @@ struct gr_scan_pause {
 // About 1 KB; owns no other memory.
 struct gr_throttle {
     struct gr_throttle_config config;
-    enum gr_canary canary;
     uint32_t slice_rate; // slices per second, now
     // What each class may spend, in millionths of a cost unit or of a byte. Below 0 it is a debt.
     int64_t allowance[GR_WORK_CLASSES], traffic[GR_WORK_CLASSES];
@@ -87,8 +85,7 @@ struct gr_throttle {
     uint64_t bytes;                 // of traffic since init
 };
 
-void gr_throttle_init(
-    struct gr_throttle *throttle, const struct gr_throttle_config *config, enum gr_canary canary);
+void gr_throttle_init(struct gr_throttle *throttle, const struct gr_throttle_config *config);
 // A piece of foreground work took this long. `now` never goes back, here and below.
 void gr_throttle_sample(
     struct gr_throttle *throttle, struct gr_instant now, struct gr_span latency);

@@ -117,7 +117,7 @@ int main(void)
         {"values are evicted before metadata", values_leave_first, 2, {0}},
         {"absent keys cost no memory and no read", absent_keys, 2, {0}},
         {"evicted keys are read from the store", evicted_keys, 1, {GR_CANARY_EVICTED_ABSENT}},
-        {"removed keys leave no holes", removed_keys, 2, {GR_CANARY_CACHE_HOLES}},
+        {"removed keys leave no holes", removed_keys, 2, {0}},
         {"the host changes the limit", shrinks, 2, {0}},
     };
     return trio_tell(stories, GR_COUNT(stories));

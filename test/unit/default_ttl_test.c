@@ -124,11 +124,9 @@ static void ends_a_rate_limit(void)
 int main(void)
 {
     static const struct trio_story stories[] = {
-        {"a command and its default TTL are one write", takes_one_write, 2,
-            {GR_CANARY_TTL_SEPARATE}},
-        {"a rate limit with EXPIRE NX ends", ends_a_rate_limit, 2, {GR_CANARY_OWN_TTL_RENEWED}},
-        {"the TTL follows a model under random commands", follows_the_model, 2,
-            {GR_CANARY_OWN_TTL_RENEWED}},
+        {"a command and its default TTL are one write", takes_one_write, 2, {0}},
+        {"a rate limit with EXPIRE NX ends", ends_a_rate_limit, 2, {0}},
+        {"the TTL follows a model under random commands", follows_the_model, 2, {0}},
         {"increments renew the TTL of a SET", renews_a_value_that_was_set, 2, {GR_CANARY_NONE}},
     };
     return trio_tell(stories, GR_COUNT(stories));

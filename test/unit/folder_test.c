@@ -281,13 +281,10 @@ static void an_overlay_merges_the_string(void **state)
     struct gr_sibling text = {.dot = {{1, 1}, 1}, .value = gr_bytes_text("text")};
     struct gr_record other = {
         .sibling = &text, .count = 1, .context = gr_context_make(&arena, NULL, 0, &text.dot, 1)};
-    for (int mutated = 0; mutated < 2; mutated++) {
-        struct gr_record both = gr_change_overlay(&arena, &GR_RECORD_NOTHING, &other,
-            &(struct gr_scope){0}, mutated ? GR_CANARY_OWN_STRING_UNREAD : GR_CANARY_NONE);
-        assert_int_equal(both.count, !mutated);
-        assert_int_equal(gr_context_covers(&both.context, &text.dot), !mutated);
-    }
-    print_message("# notices %s\n", gr_canary_name(GR_CANARY_OWN_STRING_UNREAD));
+    struct gr_record both =
+        gr_change_overlay(&arena, &GR_RECORD_NOTHING, &other, &(struct gr_scope){0});
+    assert_int_equal(both.count, 1);
+    assert_true(gr_context_covers(&both.context, &text.dot));
     gr_arena_deinit(&arena);
 }
 

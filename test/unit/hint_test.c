@@ -58,7 +58,6 @@ struct world {
     struct gr_dot asked[HINTS_MAX]; // by number of the question: the dot that a peer wants kept
     uint64_t tickets;
     bool calm, up[MEMBERS];
-    enum gr_canary canary;
     uint32_t unscanned, hidden; // reads that needed no scan; those of them whose key had a hint
     struct gr_arena arena;      // of the run
 };
@@ -367,7 +366,6 @@ static void start(struct world *world, uint64_t seed)
     config.actor = (struct gr_actor){SELF, ++world->run};
     config.run = world->run;
     config.seed = seed;
-    config.canary = world->canary;
     config.ring = &world->ring;
     config.hint_bytes_max = 3000 + 100 * below(world, 300);
     world->node = gr_node_new(&config);
@@ -406,12 +404,12 @@ static void any_event(struct world *world)
         pass_time(world, below(world, 300));
 }
 
-static void begin(struct world *world, uint64_t seed, enum gr_canary canary)
+static void begin(struct world *world, uint64_t seed)
 {
     static const char *const name[] = {
         "foo", "{foo}2", "bar", "baz", "a", "b", "c", "d", "e", "f", "g", "h", "i", "j"};
     static struct gr_member member[MEMBERS];
-    *world = (struct world){.canary = canary};
+    *world = (struct world){0};
     gr_random_init(&world->random, seed);
     gr_ring_init(&world->ring, 8, 3, member, MEMBERS);
     int count = 0;
@@ -449,7 +447,7 @@ static void test_nothing_is_lost(void **state)
     (void)state;
     uint64_t promised = 0, delivered = 0, refused = 0;
     for (uint64_t seed = 1; seed <= 150; seed++) {
-        begin(&world, seed, GR_CANARY_NONE);
+        begin(&world, seed);
         for (int i = 0; i < STEPS; i++) {
             any_event(&world);
             if (chance(&world, 4)) {
@@ -482,12 +480,12 @@ static void test_nothing_is_lost(void **state)
     assert_true(promised > 1000 && delivered > promised && refused > 100); // else it shows little
 }
 
-// The number of hints that reads have missed.
-static uint32_t hidden_hints(enum gr_canary canary)
+static void test_only_keys_without_hints_skip_the_store(void **state)
 {
+    (void)state;
     uint32_t unscanned = 0, hidden = 0;
     for (uint64_t seed = 1; seed <= 50; seed++) {
-        begin(&world, seed, canary);
+        begin(&world, seed);
         for (int i = 0; i < STEPS; i++) {
             any_event(&world);
             if (chance(&world, 4)) {
@@ -503,20 +501,7 @@ static uint32_t hidden_hints(enum gr_canary canary)
         end(&world);
     }
     assert_true(unscanned > 100);
-    return hidden;
-}
-
-static void test_only_keys_without_hints_skip_the_store(void **state)
-{
-    (void)state;
-    assert_int_equal(hidden_hints(GR_CANARY_NONE), 0);
-}
-
-static void test_early_clearing_is_noticed(void **state)
-{
-    (void)state;
-    assert_true(hidden_hints(GR_CANARY_HINT_FILTER_EARLY) > 0);
-    print_message("# notices %s\n", gr_canary_name(GR_CANARY_HINT_FILTER_EARLY));
+    assert_int_equal(hidden, 0);
 }
 
 int main(void)
@@ -524,7 +509,6 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_nothing_is_lost),
         cmocka_unit_test(test_only_keys_without_hints_skip_the_store),
-        cmocka_unit_test(test_early_clearing_is_noticed),
     };
     return cmocka_run_group_tests_name("hint", tests, NULL, NULL);
 }

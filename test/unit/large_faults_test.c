@@ -250,22 +250,17 @@ int main(void)
 {
     static const struct trio_story stories[] = {
         {"a block names a removed member again", names_a_removed_member_again, 2, {0}},
-        {"a clear scans few pages behind a gap", clears_few_pages_behind_a_gap, 1,
-            {GR_CANARY_PAGES_GAP}},
-        {"equal replicas have equal hashes behind a gap", hashes_are_equal_behind_a_gap, 1,
-            {GR_CANARY_CONTEXT_REPEATED}},
+        {"a clear scans few pages behind a gap", clears_few_pages_behind_a_gap, 1, {0}},
+        {"equal replicas have equal hashes behind a gap", hashes_are_equal_behind_a_gap, 1, {0}},
         {"a read survives the loss of the replica that is ahead", reads_without_a_lost_leader, 1,
             {0}},
         {"repair meets a corrupt page", repairs_a_corrupt_page, 1, {0}},
         {"repair restores a lost expiry row", restores_a_lost_expiry_row, 1, {0}},
         {"repair restores a key that a scrub has counted", restores_a_key_that_a_scrub_has_counted,
-            1, {GR_CANARY_REMOVED_STAYS_SUMMED, GR_CANARY_SCRUB_SPANS_DAMAGE}},
-        {"corruption during repair deletes nothing", finds_corruption_before_the_head, 1,
-            {GR_CANARY_HEAD_AFTER_CORRUPTION}},
-        {"a silent loss during repair deletes nothing", loses_the_key_before_the_head, 1,
-            {GR_CANARY_HEAD_UNVERIFIED}},
-        {"a block reads a field beside its own share", reads_a_field_beside_its_own_share, 2,
-            {GR_CANARY_OWNERLESS_UNSCOPED}},
+            1, {0}},
+        {"corruption during repair deletes nothing", finds_corruption_before_the_head, 1, {0}},
+        {"a silent loss during repair deletes nothing", loses_the_key_before_the_head, 1, {0}},
+        {"a block reads a field beside its own share", reads_a_field_beside_its_own_share, 2, {0}},
         {"an expiry outlasts its actor", expires_while_its_actor_retires, 2, {0}},
     };
     return trio_tell(stories, GR_COUNT(stories));

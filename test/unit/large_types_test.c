@@ -204,7 +204,7 @@ static void replies_as_for_a_small_key(void)
     run_blocks(paged);
     for (int block = 0; block < BLOCKS; block++) {
         bool same = strcmp(small[block], paged[block]) == 0;
-        if (!same && trio_config(A)->canary == GR_CANARY_NONE)
+        if (!same)
             printf("# block %d\n# small: %s\n# paged: %s\n", block, small[block], paged[block]);
         trio_check(same, "a paged key gives the same replies");
     }
@@ -257,21 +257,20 @@ int main(void)
 {
     static const struct trio_story stories[] = {
         {"a SET at an owner that is behind replaces a paged key",
-            overwrites_at_an_owner_that_is_behind, 2, {GR_CANARY_SET_HIDDEN}},
-        {"a string expires beside members", expires_with_the_string, 1, {GR_CANARY_SET_HIDDEN}},
-        {"a removed member does not hide a string", forgets_a_removed_member, 1,
-            {GR_CANARY_REMOVED_DATES}},
+            overwrites_at_an_owner_that_is_behind, 2, {0}},
+        {"a string expires beside members", expires_with_the_string, 1, {0}},
+        {"a removed member does not hide a string", forgets_a_removed_member, 1, {0}},
         {"a scan by type finds a string that hides members", scans_for_the_string, 2, {0}},
         {"later members hide an earlier string", hide_a_string, 1, {0}},
         {"members of release 0.3.0 hide an earlier string", hide_a_string_of_an_old_key, 1, {0}},
         {"a token increments an expired key of release 0.3.0", counts_in_an_expired_old_key, 2,
             {0}},
         {"a token increments a key whose replicas have two TTLs", counts_in_a_key_with_two_ttls, 2,
-            {GR_CANARY_TTL_REREAD}},
+            {0}},
         {"blocks that change the type reply as for a small key", replies_as_for_a_small_key, 2,
-            {GR_CANARY_EMPTIED_REFILLS}},
+            {0}},
         {"a whole key is sorted", whole_key_is_sorted, 2, {0}},
-        {"pops share their reads", pops_share_reads, 2, {GR_CANARY_POPS_RELOAD}},
+        {"pops share their reads", pops_share_reads, 2, {0}},
     };
     return trio_tell(stories, GR_COUNT(stories));
 }

@@ -149,12 +149,11 @@ int main(void)
         {"replicas filter small keys", filters, 2, {0}},
         {"replicas filter keys with element rows", filters_rows, 2, {0}},
         {"a rare pattern ends its page", a_rare_pattern_ends_its_page, 2, {0}},
-        {"two removals empty a set", two_removals_empty_a_set, 1, {GR_CANARY_SUMMARY_UNMERGED}},
+        {"two removals empty a set", two_removals_empty_a_set, 1, {0}},
         {"an addition survives a delete", an_addition_survives_a_delete, 1, {0}},
-        {"listings agree with reads", listings_agree_with_reads, 1, {GR_CANARY_SUMMARY_UNMERGED}},
+        {"listings agree with reads", listings_agree_with_reads, 1, {0}},
         {"a summary has the TTL", a_summary_has_the_ttl, 2, {0}},
-        {"a flushed set is not listed", a_flushed_set_is_not_listed, 2,
-            {GR_CANARY_SUMMARY_FLUSHED}},
+        {"a flushed set is not listed", a_flushed_set_is_not_listed, 2, {0}},
     };
     return trio_tell(story, GR_COUNT(story));
 }

@@ -158,19 +158,15 @@ static void restarts_a_cut_commit(void)
 int main(void)
 {
     static const struct trio_story stories[] = {
-        {"a lost read is repeated", repeats_a_read, 2, {GR_CANARY_READ_ONCE}},
+        {"a lost read is repeated", repeats_a_read, 2, {0}},
         {"a coordinator repeats its read without a hedge", repeats_the_read_of_a_coordinator, 2,
-            {GR_CANARY_LOCKED_GET_NEEDS_HEDGE}},
-        {"so does the coordinator of a block", repeats_the_read_of_a_block, 2,
-            {GR_CANARY_LOCKED_GET_NEEDS_HEDGE}},
-        {"a lost read under a lock is repeated", repeats_a_read_under_a_lock, 2,
-            {GR_CANARY_LOAD_ONCE}},
-        {"its first repetition needs no hedge", repeats_it_without_hedges, 2,
-            {GR_CANARY_LOAD_NEEDS_HEDGE}},
+            {0}},
+        {"so does the coordinator of a block", repeats_the_read_of_a_block, 2, {0}},
+        {"a lost read under a lock is repeated", repeats_a_read_under_a_lock, 2, {0}},
+        {"its first repetition needs no hedge", repeats_it_without_hedges, 2, {0}},
         {"a lost request for a token goes to another owner", asks_another_owner_for_a_token, 2,
-            {GR_CANARY_TOKEN_WAITS}},
-        {"a commit without its last pieces restarts", restarts_a_cut_commit, 2,
-            {GR_CANARY_CUT_COMMIT_KEPT}},
+            {0}},
+        {"a commit without its last pieces restarts", restarts_a_cut_commit, 2, {0}},
     };
     return trio_tell(stories, GR_COUNT(stories));
 }

@@ -34,12 +34,12 @@ unit_tests = [
     ['votes', gr_core_dep],
     ['merkle', gr_core_dep],
     ['peer', gr_core_dep],
-    ['scheduler', gr_core_canaries_dep],
-    ['throttle', gr_core_canaries_dep],
+    ['scheduler', gr_core_dep],
+    ['throttle', gr_core_dep],
     ['pace', gr_core_dep],
     ['repair', gr_core_dep],
     ['node', gr_core_dep],
-    ['hint', gr_core_canaries_dep],
+    ['hint', gr_core_dep],
     ['holder', gr_core_dep],
     ['node_ids', gr_core_dep],
     ['frame', gr_wire_dep],
@@ -149,7 +149,7 @@ foreach unit : unit_tests
         override_options: test_options,
         build_by_default: false,
     )
-    if unit[1] in [trio_dep, gr_core_canaries_dep]
+    if unit[1] in [trio_dep]
         unit_detectors += unit_exe
     endif
     test(

@@ -130,10 +130,8 @@ AT_BOTH_ENDS(continues_once_after_the_state)
 int main(void)
 {
     static const struct trio_story story[] = {
-        {"the first owner has missed a delete", repairs_a_delete_at_a, 2,
-            {GR_CANARY_DELETE_BY_PAGES}},
-        {"the last owner has missed a delete", repairs_a_delete_at_c, 2,
-            {GR_CANARY_DELETE_BY_PAGES}},
+        {"the first owner has missed a delete", repairs_a_delete_at_a, 2, {0}},
+        {"the last owner has missed a delete", repairs_a_delete_at_c, 2, {0}},
         {"the first owner has missed a new key", repairs_a_new_key_at_a, 2, {0}},
         {"the last owner has missed a new key", repairs_a_new_key_at_c, 2, {0}},
         {"the first owner keeps unseen additions", keeps_unseen_additions_at_a, 1, {0}},

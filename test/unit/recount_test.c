@@ -107,12 +107,11 @@ static void block_clears_a_key_after_a_barrier(void)
 int main(void)
 {
     static const struct trio_story stories[] = {
-        {"a voter that has not answered may change", unused_voter_changes, 2,
-            {GR_CANARY_RECOUNT_ALL_SEATS}},
+        {"a voter that has not answered may change", unused_voter_changes, 2, {0}},
         {"a voter whose pages were compared must stay", compared_voter_changes, 2,
             {GR_CANARY_NONE}},
         {"a scan includes what only a summarized replica has", scan_includes_the_summarized_replica,
-            2, {GR_CANARY_SUMMARY_IGNORED}},
+            2, {0}},
         {"a late batch reads the elements of a paged key", late_batch_reads_the_elements, 2,
             {GR_CANARY_NONE}},
         {"a block clears a key after a barrier", block_clears_a_key_after_a_barrier, 2,

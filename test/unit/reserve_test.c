@@ -172,17 +172,14 @@ static void hints(void)
 int main(void)
 {
     static const struct trio_story stories[] = {
-        {"a full node stores only removals, and catches up later", one_is_low, 2,
-            {GR_CANARY_RESERVE_IGNORED}},
-        {"additions are refused", additions_are_refused, 2, {GR_CANARY_RESERVE_IGNORED}},
-        {"removals work", removals_work, 2, {GR_CANARY_RESERVE_IGNORED}},
+        {"a full node stores only removals, and catches up later", one_is_low, 2, {0}},
+        {"additions are refused", additions_are_refused, 2, {0}},
+        {"removals work", removals_work, 2, {0}},
         {"TTL updates work", ttl_updates_work, 2, {0}},
-        {"a token has one winner", a_token_has_one_winner, 2, {GR_CANARY_FULL_UNORDERED}},
-        {"a removal waits for stalled replicas", a_removal_waits_for_stalled_replicas, 2,
-            {GR_CANARY_STALL_FINAL}},
-        {"a node reports the writes that it has missed", missed_writes_are_reported, 2,
-            {GR_CANARY_REFUSALS_FORGOTTEN}},
-        {"a fallback node takes the writes of a full owner", hints, 2, {GR_CANARY_RESERVE_IGNORED}},
+        {"a token has one winner", a_token_has_one_winner, 2, {0}},
+        {"a removal waits for stalled replicas", a_removal_waits_for_stalled_replicas, 2, {0}},
+        {"a node reports the writes that it has missed", missed_writes_are_reported, 2, {0}},
+        {"a fallback node takes the writes of a full owner", hints, 2, {0}},
     };
     return trio_tell(stories, GR_COUNT(stories));
 }

@@ -55,13 +55,11 @@ static inline void model_resume(void *host, struct gr_account *account)
     gr_assert(!account->must_wait);
 }
 
-static inline void model_reset(enum gr_canary canary)
+static inline void model_reset(void)
 {
     memset(&model, 0, sizeof model);
-    model.scheduler = (struct gr_scheduler){.canary = canary,
-        .queue_wait_max = gr_span_ms(1000),
-        .is_lone = model_is_lone,
-        .resume = model_resume};
+    model.scheduler = (struct gr_scheduler){
+        .queue_wait_max = gr_span_ms(1000), .is_lone = model_is_lone, .resume = model_resume};
 }
 
 static inline const struct client *model_add(struct client client)

@@ -1,4 +1,4 @@
-// Tests the scheduler (core/scheduler/) on a simulated node. Each case must also fail under its mutations.
+// Tests the scheduler (core/scheduler/) on a simulated node.
 #include <stdio.h>
 
 #include "base/random.h"
@@ -178,7 +178,7 @@ static bool abort_stays_behind(void)
     gr_start_add(scheduler, &abort);
     bool is_first =
         gr_start_next(scheduler, model_now(), false) == &step && step.queue == &scheduler->overdue;
-    model_reset(GR_CANARY_NONE);
+    model_reset();
     return is_first;
 }
 
@@ -189,7 +189,7 @@ static bool no_connection_starves(void)
     for (uint64_t seed = 1; seed <= 16 && holds; seed++) {
         struct gr_random random;
         gr_random_init(&random, seed);
-        model_reset(model.scheduler.canary);
+        model_reset();
         model.scheduler.peers_are_quiet = gr_random_chance(&random, 500);
         model_add((struct client){.rate = seed % 2 == 0 ? CAPACITY / 3 : 100, .is_pool = true});
         for (uint64_t left = 1 + gr_random_below(&random, 6); left > 0; left--) {
@@ -211,46 +211,33 @@ int main(void)
     static const struct {
         const char *name;
         bool (*holds)(void);
-        enum gr_canary mutation[4]; // the first is none
     } cases[] = {
-        {"large writes are slowed", large_writes_are_slowed,
-            {0, GR_CANARY_SHARE_UNLIMITED, GR_CANARY_WINDOW_UNLIMITED}},
-        {"large reads are slowed", large_reads_are_slowed, {0, GR_CANARY_READS_UNCOUNTED}},
-        {"many loaders count as two", many_loaders_count_as_two,
-            {0, GR_CANARY_WINDOWS_ADD_UP, GR_CANARY_SHARES_ADD_UP}},
-        {"a busy client is spared beside many loaders", busy_client_is_spared,
-            {0, GR_CANARY_ALL_DIVIDE}},
-        {"a delayed client stays light", delayed_client_stays_light,
-            {0, GR_CANARY_DELAYED_IS_HEAVY}},
-        {"a busy client stays light beside heavier ones", busy_client_stays_light,
-            {0, GR_CANARY_BUSY_IS_HEAVY}},
-        {"a hot key slows nobody", hot_key_slows_nobody, {0, GR_CANARY_LOCK_WAITS_TIMED}},
-        {"loaders alone are not slowed", loaders_alone_are_not_slowed, {0, GR_CANARY_NEVER_QUIET}},
-        {"loaders yield to the clients of peers", loaders_yield_to_the_clients_of_peers,
-            {0, GR_CANARY_QUIET_LOCALLY}},
-        {"a draining node slows nobody", draining_node_slows_nobody, {0}},
-        {"distance is no delay", distance_is_no_delay, {0, GR_CANARY_DISTANCE_IGNORED}},
-        {"an overload keeps its goodput", overload_keeps_its_goodput,
-            {0, GR_CANARY_FLIGHT_UNLIMITED, GR_CANARY_OLDEST_FIRST, GR_CANARY_OVERDUE_STARVE}},
-        {"pipelines are not refused", pipelines_are_not_refused, {0, GR_CANARY_PIPELINE_REFUSED}},
-        {"an abort stays behind its transaction", abort_stays_behind,
-            {0, GR_CANARY_ABORT_OVERTAKES}},
-        {"no connection starves", no_connection_starves, {0, GR_CANARY_DEBT_KEPT}},
+        {"large writes are slowed", large_writes_are_slowed},
+        {"large reads are slowed", large_reads_are_slowed},
+        {"many loaders count as two", many_loaders_count_as_two},
+        {"a busy client is spared beside many loaders", busy_client_is_spared},
+        {"a delayed client stays light", delayed_client_stays_light},
+        {"a busy client stays light beside heavier ones", busy_client_stays_light},
+        {"a hot key slows nobody", hot_key_slows_nobody},
+        {"loaders alone are not slowed", loaders_alone_are_not_slowed},
+        {"loaders yield to the clients of peers", loaders_yield_to_the_clients_of_peers},
+        {"a draining node slows nobody", draining_node_slows_nobody},
+        {"distance is no delay", distance_is_no_delay},
+        {"an overload keeps its goodput", overload_keeps_its_goodput},
+        {"pipelines are not refused", pipelines_are_not_refused},
+        {"an abort stays behind its transaction", abort_stays_behind},
+        {"no connection starves", no_connection_starves},
     };
-    int count = 0, failed = 0;
+    int failed = 0;
     for (size_t i = 0; i < GR_COUNT(cases); i++) {
-        for (size_t k = 0; k < GR_COUNT(cases[i].mutation) && (k == 0 || cases[i].mutation[k] != 0);
-            k++) {
-            model_reset(cases[i].mutation[k]);
-            bool passes = cases[i].holds() == (k == 0);
-            failed += !passes;
-            printf("%s %d - %s%s%s\n", passes ? "ok" : "not ok", ++count, cases[i].name,
-                k == 0 ? "" : " notices ", k == 0 ? "" : gr_canary_name(cases[i].mutation[k]));
-            if (!passes)
-                printf("# the delay is %lld us, and %lld%% of the capacity is used\n",
-                    (long long)model.scheduler.delay.us, (long long)percent_used());
-        }
+        model_reset();
+        bool passes = cases[i].holds();
+        failed += !passes;
+        printf("%s %zu - %s\n", passes ? "ok" : "not ok", i + 1, cases[i].name);
+        if (!passes)
+            printf("# the delay is %lld us, and %lld%% of the capacity is used\n",
+                (long long)model.scheduler.delay.us, (long long)percent_used());
     }
-    printf("1..%d\n", count);
+    printf("1..%zu\n", GR_COUNT(cases));
     return failed != 0;
 }

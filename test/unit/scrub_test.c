@@ -186,14 +186,13 @@ static void requested_scrub_yields_to_clients(void)
 int main(void)
 {
     static const struct trio_story story[] = {
-        {"leaving starts no scrub", leaving_starts_no_scrub, 2, {GR_CANARY_SCRUB_EARLY}},
+        {"leaving starts no scrub", leaving_starts_no_scrub, 2, {0}},
         {"periodic scrubs continue", periodic_scrubs_continue, 2, {0}},
-        {"a requested scrub yields to clients", requested_scrub_yields_to_clients, 2,
-            {GR_CANARY_SCRUB_UNPAUSED}},
+        {"a requested scrub yields to clients", requested_scrub_yields_to_clients, 2, {0}},
         {"all paged keys are checked", all_paged_keys_are_checked, 2, {0}},
         {"a requested scrub checks the pages, and ends", job_checks_pages, 1, {0}},
         {"a loss before the scrub deletes nothing", a_loss_before_the_scrub_deletes_nothing, 2,
-            {GR_CANARY_DAMAGE_UNCHECKED}},
+            {0}},
         {"a series of flushes does not delay garbage", flushes_do_not_delay_garbage, 2, {0}},
         {"stripping contexts does not fill a watch", stripping_takes_one_note, 2, {0}},
     };

@@ -27,10 +27,10 @@ struct load {
     int more_requests; // per millisecond
 };
 
-static void begin(enum gr_canary canary)
+static void begin(void)
 {
     struct gr_throttle_config config = gr_throttle_config_default();
-    gr_throttle_init(&throttle, &config, canary);
+    gr_throttle_init(&throttle, &config);
     now.ns = 1234567890123;
 }
 
@@ -63,7 +63,7 @@ static void test_reacts_quickly(void **state)
 {
     (void)state;
     const struct load fast = {1, .classes = REPAIR}, slow = {80, .classes = REPAIR};
-    begin(GR_CANARY_NONE);
+    begin();
     run(2500, fast);
     assert_int_equal(run(100, fast), 100 * MACHINE_SLICES);
     run(100, slow);
@@ -96,7 +96,7 @@ static void test_delay_follows_the_target(void **state)
 {
     (void)state;
     for (int64_t ms = 25; ms <= 400; ms *= 2) {
-        begin(GR_CANARY_NONE);
+        begin();
         throttle.config.target = gr_span_ms(ms);
         assert_in_range(settled_delay_us(2), 25 * ms * 9 / 10, 25 * ms + 400);
     }
@@ -135,7 +135,7 @@ static bool heavy_load_tolerates_less(void)
 static void test_burst_is_forgotten(void **state)
 {
     (void)state;
-    begin(GR_CANARY_NONE);
+    begin();
     run(10000, (struct load){6, .more_requests = 3});
     run(2500, (struct load){2, .more_requests = 3});
     assert_in_range(throttle.baseline.ns, 19 * MS / 10, 22 * MS / 10);
@@ -145,7 +145,7 @@ static void test_burst_is_forgotten(void **state)
 static void test_spike_raises_the_baseline_little(void **state)
 {
     (void)state;
-    begin(GR_CANARY_NONE);
+    begin();
     run(40000, (struct load){2, .more_requests = 3});
     run(2000, (struct load){4, .classes = REPAIR, .more_requests = 3});
     assert_in_range(throttle.baseline.ns, 2 * MS, 8 * MS / 3);
@@ -157,7 +157,7 @@ static void test_baseline_rises_beside_credit(void **state)
     (void)state;
     const struct load load = {
         20, .classes = REPAIR | 1 << GR_WORK_EXPIRY, .credit = GR_SLICE_BYTES};
-    begin(GR_CANARY_NONE);
+    begin();
     run(90000, load);
     assert_false(throttle.is_strained);
     assert_true(throttle.slice_rate > 2 * MIN);
@@ -168,7 +168,7 @@ static void test_percentile(void **state)
 {
     (void)state;
     for (int slow = 0; slow <= 2; slow++) {
-        begin(GR_CANARY_NONE);
+        begin();
         for (int i = 0; i <= 1000; i++) {
             now.ns += MS / 2;
             gr_throttle_sample(&throttle, now, gr_span_ms(i % 100 >= 100 - slow ? 1000 : 1));
@@ -182,7 +182,7 @@ static void test_sparse(void **state)
 {
     (void)state;
     const struct load repair = {.classes = REPAIR};
-    begin(GR_CANARY_NONE);
+    begin();
     run(3000, repair);
     for (int s = 0; s < 6; s++) {
         gr_throttle_sample(&throttle, now, gr_span_ms(s == 3 ? 1000 : 5));
@@ -195,7 +195,7 @@ static void test_sparse(void **state)
 static void test_burst_and_debt(void **state)
 {
     (void)state;
-    begin(GR_CANARY_NONE);
+    begin();
     run(3000, (struct load){.classes = REPAIR});
     for (int64_t silence_s = 1; silence_s <= 1000000; silence_s *= 10) {
         now.ns += silence_s * 1000 * MS;
@@ -278,7 +278,7 @@ static bool starts_slowly(void)
 static void test_slow_start_needs_clients(void **state)
 {
     (void)state;
-    begin(GR_CANARY_NONE);
+    begin();
     run(100, (struct load){.latency_ms = 5});
     run(3000, (struct load){.classes = REPAIR});
     assert_int_equal(run(100, (struct load){.classes = REBALANCE}), 100 * MACHINE_SLICES);
@@ -291,7 +291,7 @@ static void test_slow_start_with_random_pieces(void **state)
     for (uint64_t seed = 1; seed <= 20; seed++) {
         struct gr_random random;
         gr_random_init(&random, seed);
-        begin(GR_CANARY_NONE);
+        begin();
         run(2000, (struct load){.latency_ms = 1});
         for (int64_t end_ns = now.ns + gr_span_ms(500).ns; now.ns < end_ns;) {
             assert_true(gr_throttle_admits(&throttle, now, GR_WORK_REBALANCE));
@@ -310,7 +310,7 @@ static void test_pauses_with_random_events(void **state)
     for (uint64_t seed = 1; seed <= 20; seed++) {
         struct gr_random random;
         gr_random_init(&random, seed);
-        begin(GR_CANARY_NONE);
+        begin();
         struct gr_scan_pause *pause = &throttle.pause[GR_PAUSE_PURGE];
         int64_t flushed_ns = 0, rest_ms = 0;
         pause->began = now;
@@ -335,27 +335,16 @@ static void test_pauses_with_random_events(void **state)
     }
 }
 
-static void test_rules_and_their_mutations(void **state)
+static void test_rules(void **state)
 {
     (void)state;
-    static const struct {
-        bool (*holds)(void);
-        enum gr_canary canary;
-    } rules[] = {{survives_slow_quorums, GR_CANARY_NO_BASELINE},
-        {shares_by_risk, GR_CANARY_EQUAL_WEIGHTS}, {shares_by_risk, GR_CANARY_STRICT_PRIORITY},
-        {keeps_pace, GR_CANARY_NO_CREDIT}, {keeps_to_bandwidth, GR_CANARY_BANDWIDTH_FREE},
-        {starts_slowly, GR_CANARY_NO_SLOW_START}, {delay_stays_small, GR_CANARY_BASELINE_CREEPS},
-        {light_load_tolerates_more, GR_CANARY_LOAD_IGNORED},
-        {heavy_load_tolerates_less, GR_CANARY_LOAD_IGNORED},
-        {credit_leaves_the_baseline, GR_CANARY_CREDIT_UNDISTURBING}};
+    bool (*const rules[])(void) = {survives_slow_quorums, shares_by_risk, keeps_pace,
+        keeps_to_bandwidth, starts_slowly, delay_stays_small, light_load_tolerates_more,
+        heavy_load_tolerates_less, credit_leaves_the_baseline};
     for (size_t i = 0; i < GR_COUNT(rules); i++) {
-        begin(GR_CANARY_NONE);
-        if (!rules[i].holds())
-            fail_msg("the rule of %s does not hold", gr_canary_name(rules[i].canary));
-        begin(rules[i].canary);
-        if (rules[i].holds())
-            fail_msg("%s is not noticed", gr_canary_name(rules[i].canary));
-        print_message("# notices %s\n", gr_canary_name(rules[i].canary));
+        begin();
+        if (!rules[i]())
+            fail_msg("rules[%zu] does not hold", i);
     }
 }
 
@@ -368,8 +357,8 @@ static uint64_t random_run(uint64_t seed)
         .target = gr_span_ms(1 + (int64_t)gr_random_below(&random, 80)),
         .slice_rate_min = 50 + (uint32_t)gr_random_below(&random, 200)};
     config.slice_rate_max = config.slice_rate_min + (uint32_t)gr_random_below(&random, 3000);
-    begin(GR_CANARY_NONE);
-    gr_throttle_init(&throttle, &config, GR_CANARY_NONE);
+    begin();
+    gr_throttle_init(&throttle, &config);
     uint64_t digest = 0, all = 0;
     for (uint64_t seconds = 1; seconds <= 20; seconds++) {
         struct load load = {(int64_t)gr_random_below(&random, 100), gr_random_chance(&random, 100),
@@ -414,7 +403,7 @@ int main(void)
         cmocka_unit_test(test_sparse),
         cmocka_unit_test(test_percentile),
         cmocka_unit_test(test_burst_and_debt),
-        cmocka_unit_test(test_rules_and_their_mutations),
+        cmocka_unit_test(test_rules),
         cmocka_unit_test(test_slow_start_needs_clients),
         cmocka_unit_test(test_slow_start_with_random_pieces),
         cmocka_unit_test(test_pauses_with_random_events),

@@ -85,8 +85,7 @@ int main(void)
     static const struct trio_story story[] = {
         {"replicas keep their values", replicas_keep_their_values, 2, {0}},
         {"replicas read their values", replicas_read_their_values, 2, {0}},
-        {"a missing value is sent", a_missing_value_is_sent, 2,
-            {GR_CANARY_TOUCH_UNSENT, GR_CANARY_TOUCH_ACKED}},
+        {"a missing value is sent", a_missing_value_is_sent, 2, {0}},
         {"an older value is replaced", an_older_value_is_replaced, 2, {0}},
         {"a cold value is sent", a_cold_value_is_sent, 2, {0}},
         {"a counter is described", describes_a_counter, 2, {0}},

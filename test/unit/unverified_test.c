@@ -95,14 +95,12 @@ static void overwrites_are_not_disputed(void)
 int main(void)
 {
     static const struct trio_story stories[] = {
-        {"a read finds a key that one replica has lost", reads, 2, {GR_CANARY_UNVERIFIED_BELIEVED}},
-        {"a scan finds a key that one replica has lost", scans, 2, {GR_CANARY_UNVERIFIED_BELIEVED}},
-        {"a command sees a value that one replica has lost", commands, 2,
-            {GR_CANARY_UNVERIFIED_BELIEVED}},
-        {"a hash keeps a field that one replica has lost", collections, 2,
-            {GR_CANARY_UNVERIFIED_BELIEVED}},
+        {"a read finds a key that one replica has lost", reads, 2, {0}},
+        {"a scan finds a key that one replica has lost", scans, 2, {0}},
+        {"a command sees a value that one replica has lost", commands, 2, {0}},
+        {"a hash keeps a field that one replica has lost", collections, 2, {0}},
         {"a lost key is not reported absent without a third replica", without_a_third_replica, 2,
-            {GR_CANARY_UNVERIFIED_BELIEVED}},
+            {0}},
         {"deletes stay", deletes_stay, 2, {GR_CANARY_NONE}},
         {"overwrites are not disputed", overwrites_are_not_disputed, 2, {GR_CANARY_NONE}},
     };

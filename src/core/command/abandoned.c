@@ -34,7 +34,7 @@ static bool may_replace(const struct gr_request *request)
 gr_hybrid gr_abandoned_timestamp(struct gr_node *node, const struct gr_decision *d)
 {
     gr_hybrid replaced = gr_record_time_max(d->seen), now = gr_node_hybrid(node, replaced);
-    if (d->request->sent == 0 || !GR_RULE(node, LATE_TIMESTAMP))
+    if (d->request->sent == 0)
         return now;
     gr_hybrid latest = latest_time(d->seen);
     gr_hybrid time = latest >= now ? now : GR_MIN(GR_MAX(d->request->sent, latest + 1), now);
@@ -55,13 +55,12 @@ bool gr_abandoned_refuses(const struct gr_node *node, const struct gr_decision *
     gr_hybrid latest =
         request->scope.count > 0 ? gr_record_time_max(d->seen) : latest_time(d->seen);
     bool has_paused = node->resumed.ms > limit_ms && node->resumed.ms <= node->wall.ms;
-    return (gr_hybrid_ms(latest) > limit_ms && GR_RULE(node, LATE_REPLACES)) ||
-           (has_paused && GR_RULE(node, PAUSE_IGNORED));
+    return gr_hybrid_ms(latest) > limit_ms || has_paused;
 }
 
 // abandoned-3.
 struct gr_instant gr_abandoned_from(const struct gr_node *node, const struct gr_request *request)
 {
-    bool waits = request->sent != 0 && may_replace(request) && GR_RULE(node, ABANDONED_EARLY);
+    bool waits = request->sent != 0 && may_replace(request);
     return waits ? gr_instant_after(node->now, node->config.failover_timeout) : node->now;
 }

@@ -59,5 +59,5 @@ void gr_transaction_note_time(struct gr_node *node, int64_t time_us)
 
 int64_t gr_transaction_time(const struct gr_node *node)
 {
-    return GR_RULE(node, TIME_UNCARRIED) ? gr_time_if_near(node->time_us, node->wall) : 0;
+    return gr_time_if_near(node->time_us, node->wall);
 }

@@ -140,7 +140,7 @@ enum gr_claim_verdict gr_claim_ask(struct gr_node *node, struct gr_task *task)
         return GR_CLAIM_GRANTED;
     if (gr_instant_reached(node->now, task->call.deadline))
         return GR_CLAIM_EXPIRED;
-    if (!gr_node_peer_up(node, task->owner.member) && GR_RULE(node, ORPHAN_CLAIMS)) // claim-10
+    if (!gr_node_peer_up(node, task->owner.member)) // claim-10
         return GR_CLAIM_DECLINED;
 
     send_claims(node, task);
@@ -170,7 +170,7 @@ enum gr_claim_verdict gr_claim_on_answer(
         return is_granted(node, task) ? GR_CLAIM_GRANTED : GR_CLAIM_WAITS;
     }
     gr_probe(&node->probes, GR_PROBE_CLAIM_REFUSED);
-    if (task->command.has_others && GR_RULE(node, CLAIM_WAITS)) // claim-4
+    if (task->command.has_others) // claim-4
         return GR_CLAIM_RESTARTS;
     int64_t pause_ns = gr_span_ms(RETRY_MS_MIN).ns + (node->now.ns - task->call.begun.ns) / 4;
     gr_timer_set(&node->timers, &task->call.timer,
@@ -190,13 +190,13 @@ bool gr_claim_was_idle_since(const struct gr_task *task, struct gr_instant since
 
 void gr_claim_on_return(struct gr_node *node)
 {
-    for (uint32_t p = 0; p < node->ring->partitions && GR_RULE(node, CLAIM_KEPT); p++)
+    for (uint32_t p = 0; p < node->ring->partitions; p++)
         node->partition[p].coordination.is_claimed &= !node->partition[p].coordination.is_partial;
 }
 
 void gr_claim_give_up(struct gr_node *node)
 {
-    for (uint32_t p = 0; p < node->ring->partitions && GR_RULE(node, OVERDUE_KEEPS_CLAIMS); p++)
+    for (uint32_t p = 0; p < node->ring->partitions; p++)
         node->partition[p].coordination.is_claimed = false;
 }
 
@@ -238,7 +238,7 @@ static bool is_faster(const struct gr_node *node, uint16_t peer, const struct gr
 {
     uint16_t self = node->config.self;
     if (!gr_health_is_demoted(node, peer) || gr_health_is_demoted(node, self) ||
-        (avoids(node, bid, self) && GR_RULE(node, SLOW_DECLINES)))
+        avoids(node, bid, self))
         return false;
     struct gr_preference list = gr_holder_list(node, gr_ring_partition(node->ring, bid->key.slot));
     for (uint8_t i = 0; i < list.n; i++) {
@@ -247,7 +247,7 @@ static bool is_faster(const struct gr_node *node, uint16_t peer, const struct gr
             !(node->config.w == GR_QUORUM_LOCAL && node->peer[voter].far))
             return false;
     }
-    return GR_RULE(node, SLOW_CLAIMS);
+    return true;
 }
 
 // claim-8, claim-9.
@@ -260,7 +260,7 @@ static bool declines(struct gr_node *node, uint16_t peer, const struct gr_messag
             gr_health_rank(node, (uint16_t)avoided) > 0 || node->peer[avoided].draining)
             continue;
         gr_health_suspect(node, (uint16_t)avoided);
-        is_better |= GR_RULE(node, BOTH_GRANTED);
+        is_better = true;
     }
     return is_better && gr_may_coordinate(node, &bid->key);
 }
@@ -291,7 +291,7 @@ void gr_claim_on_message(struct gr_node *node, uint16_t peer, const struct gr_me
         is_taken = is_taken || (gr_key_equal(&task->command.request.key, &message->key) &&
                                    goes_first(node, task, peer, message->ticket));
     }
-    if (!is_taken && GR_RULE(node, STUCK_RUNS))
+    if (!is_taken)
         supersede(own, &message->key);
     bool is_idle = own->tasks.count == 0 && own->locks == 0;
     int64_t idle_ns = node->now.ns - GR_MAX(own->ended.ns, node->peer[peer].linked.ns); // claim-7

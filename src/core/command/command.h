@@ -78,7 +78,7 @@ static inline bool gr_decide_has_value(const struct gr_decision *d)
 
 void gr_decide(struct gr_node *node, struct gr_decision *decision);
 // For a request with a default TTL (default_ttl.c). The latter changes the delta and the result.
-bool gr_default_ttl_applies(const struct gr_node *node, const struct gr_decision *d);
+bool gr_default_ttl_applies(const struct gr_decision *d);
 void gr_default_ttl_add(struct gr_node *node, struct gr_decision *d);
 // For decide.c: INSERT, REMOVE and POP; and EXPIRE and PERSIST of a collection.
 [[nodiscard]] enum gr_err gr_edit(

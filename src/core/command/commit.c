@@ -58,7 +58,7 @@ static void on_committed(struct gr_node *node, const struct gr_asker *asker,
     struct gr_transaction *tx = gr_call_find(node, GR_CALL_TRANSACTION, asker->call);
     gr_assert(tx != NULL && asker->ticket < tx->key_count && tx->in_flight > 0);
     struct gr_used_key *key = tx->key[asker->ticket];
-    if (node->stamps != NULL && key->write != 0 && GR_RULE(node, COMMIT_UNSTAMPED))
+    if (node->stamps != NULL && key->write != 0)
         gr_stamps_key(node, key->key.hash); // stamps-1
     tx->in_flight--;
     tx->bytes_in_flight -= key->write_bytes;
@@ -142,8 +142,7 @@ static struct gr_used_key *next_key(const struct gr_node *node, struct gr_transa
         tx->sends_last |= waits;
         return !tx->has_stages || gr_commit_order_admits(node, tx, key) ? key : NULL;
     }
-    if (tx->has_stages && GR_RULE(node, READ_UNLOCKS_EARLY) &&
-        !gr_commit_order_admits(node, tx, NULL))
+    if (tx->has_stages && !gr_commit_order_admits(node, tx, NULL))
         return NULL;
     while (tx->round == GR_ROUND_RELEASE && !failed && tx->next_clean < tx->key_count) { // commit-4
         struct gr_used_key *key = tx->key[tx->next_clean++];
@@ -225,7 +224,7 @@ struct gr_unit_outcomes gr_commit_outcomes(
         if (key->write != 0 && !is_unwritten(key))
             visible |= key->units;
     }
-    for (uint64_t known = 0; known != visible && GR_RULE(node, GROUP_LEAKS);) {
+    for (uint64_t known = 0; known != visible;) {
         known = visible;
         for (uint32_t i = 0; i < tx->key_count; i++)
             if (is_unwritten(tx->key[i]) && (tx->key[i]->units & visible) != 0)

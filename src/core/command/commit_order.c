@@ -57,8 +57,7 @@ bool gr_commit_order_admits(
     if (stage != tx->stage && tx->in_flight > 0) // commit_order-1
         return false;
     if (tx->error.err == GR_OK && key != NULL && first_unit(key) > tx->sent_unit &&
-        gr_instant_reached(node->now, tx->stages_end) &&
-        GR_RULE(node, STAGES_UNBOUNDED)) // commit_order-4
+        gr_instant_reached(node->now, tx->stages_end)) // commit_order-4
         tx->error = (struct gr_result){.outcome = GR_REJECTED, .err = GR_ERR_RESTART};
     if (tx->error.err != GR_OK && (key == NULL || first_unit(key) > tx->sent_unit))
         return false; // commit_order-3

@@ -166,8 +166,7 @@ static struct gr_record renew_values(
 {
     struct gr_sibling *sibling = gr_arena_array(&node->scratch, struct gr_sibling, d->seen->count);
     const struct gr_sibling *winner = gr_record_winner(d->seen);
-    bool keeps_all =
-        GR_RULE(node, TOUCH_DISCARDS) && GR_RULE(node, TOUCH_WRITES) && GR_RULE(node, THIN_TOUCH);
+    bool keeps_all = GR_RULE(node, TOUCH_DISCARDS) && GR_RULE(node, THIN_TOUCH);
     uint32_t count = 0;
     for (uint32_t i = 0; i < d->seen->count; i++) {
         const struct gr_sibling *old = &d->seen->sibling[i];
@@ -180,8 +179,7 @@ static struct gr_record renew_values(
         kept->touch = time;
         kept->expires = expires;
         kept->is_default_ttl = false;
-        kept->renewed = GR_RULE(node, TOUCH_WRITES);
-        kept->dot = kept->renewed ? old->dot : d->dot;
+        kept->renewed = true;
     }
     return (struct gr_record){.sibling = count > 0 ? sibling : NULL, .count = count};
 }
@@ -234,7 +232,7 @@ static enum gr_err update_value(
     const struct gr_sibling *old = folder ? &whole : NULL;
     if (d->read.value.type == GR_TYPE_STRING)
         old = gr_record_winner(&d->read.record);
-    if (verb == GR_VERB_EXPIRE && request->default_ttl_s != 0 && !gr_default_ttl_applies(node, d))
+    if (verb == GR_VERB_EXPIRE && request->default_ttl_s != 0 && !gr_default_ttl_applies(d))
         return GR_OK;
     bool yields = verb == GR_VERB_EXPIRE && request->renews_ttl &&
                   d->read.value.is_default_ttl; // default_ttl-3
@@ -242,8 +240,7 @@ static enum gr_err update_value(
     struct effect effect = compute(node, request, yields ? &without_ttl : old);
     gr_assert(old != NULL || effect.action <= REPLACE); // decide-3
     gr_assert(effect.err == GR_OK || effect.action == NOTHING);
-    if (old == NULL && gr_decide_removes(request) && gr_decide_has_value(d) &&
-        GR_RULE(node, HIDDEN_UNDELETED)) // decide-3
+    if (old == NULL && gr_decide_removes(request) && gr_decide_has_value(d)) // decide-3
         effect = (struct effect){.action = REMOVE, .integer = 1};
     d->result.integer = effect.integer;
     if (old != NULL && shows)
@@ -310,7 +307,7 @@ static enum gr_err increment(struct gr_node *node, struct gr_decision *d, gr_hyb
 // decide-8.
 static enum gr_err purge(struct gr_node *node, struct gr_decision *d, gr_hybrid time)
 {
-    if (d->seen->folder == NULL || (!d->read.value.due && GR_RULE(node, PURGE_UNEXPIRED))) {
+    if (d->seen->folder == NULL || !d->read.value.due) {
         d->result.merged = d->request->transaction.number != 0 ? d->seen : NULL; // update-3
         return GR_OK;
     }
@@ -402,7 +399,7 @@ void gr_decide(struct gr_node *node, struct gr_decision *d)
         .expires = d->read.value.expires,
         .now = d->now};
     d->result.err = update(node, d);
-    if (d->replicas_differ && d->result.err == GR_OK && GR_RULE(node, REMOVAL_UNREPEATED))
+    if (d->replicas_differ && d->result.err == GR_OK)
         repeat_removal(node, d);
     d->result.outcome = d->result.err == GR_OK ? GR_DONE : GR_REJECTED;
     d->result.written = !gr_record_empty(&d->delta);

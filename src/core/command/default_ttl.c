@@ -9,12 +9,11 @@
 #include "core/command/command.h"
 
 // default_ttl-2.
-bool gr_default_ttl_applies(const struct gr_node *node, const struct gr_decision *d)
+bool gr_default_ttl_applies(const struct gr_decision *d)
 {
     gr_assert(d->request->default_ttl_s > 0);
     const struct gr_value *value = &d->read.value;
-    return value->expires.ms == 0 ||
-           (d->request->renews_ttl && (value->is_default_ttl || !GR_RULE(node, OWN_TTL_RENEWED)));
+    return value->expires.ms == 0 || (d->request->renews_ttl && value->is_default_ttl);
 }
 
 // value-2. The element is put in by hand, because the key context of the change may cover its dot.
@@ -64,10 +63,9 @@ void gr_default_ttl_add(struct gr_node *node, struct gr_decision *d)
     enum gr_verb verb = request->verb;
     bool is_given = verb == GR_VERB_EXPIRE || (verb == GR_VERB_SET && !request->keep_ttl);
     bool is_kept =
-        !is_given && (request->expires.ms != 0 || !gr_default_ttl_applies(node, d)); // exceptions-5
+        !is_given && (request->expires.ms != 0 || !gr_default_ttl_applies(d)); // exceptions-5
     bool writes_value = verb == GR_VERB_SET || verb == GR_VERB_APPEND || verb == GR_VERB_PATCH;
-    if ((is_kept && !(writes_value && d->read.value.is_default_ttl)) ||
-        !GR_RULE(node, TTL_SEPARATE))
+    if (is_kept && !(writes_value && d->read.value.is_default_ttl))
         return;
     if (!is_given && !is_kept)
         d->result.expires.ms = d->now.ms + 1000 * (int64_t)request->default_ttl_s;

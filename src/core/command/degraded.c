@@ -65,9 +65,7 @@ static bool misses(const struct gr_decision *d)
 
 void gr_degraded_check(const struct gr_node *node, struct gr_decision *d, bool is_ownerless)
 {
-    bool refuses = is_ownerless
-                       ? deletes(d) && GR_RULE(node, HINTS_DELETED)
-                       : !node->config.is_available && misses(d) && GR_RULE(node, MISS_ACCEPTED);
+    bool refuses = is_ownerless ? deletes(d) : !node->config.is_available && misses(d);
     if (refuses) {
         d->delta = GR_RECORD_NOTHING;
         d->result =

@@ -91,14 +91,13 @@ static void replace(struct gr_node *node, struct gr_decision *d, const struct gr
     struct gr_arena *arena = &node->scratch;
     const struct gr_request *request = d->request;
     enum gr_canary canary = node->config.canary;
-    const struct gr_sibling *marker = names->type == GR_TYPE_END && GR_RULE(node, MARKER_LOST)
-                                          ? gr_restore_marker(d->seen)
-                                          : NULL;
+    const struct gr_sibling *marker =
+        names->type == GR_TYPE_END ? gr_restore_marker(d->seen) : NULL;
     bool adds =
         request->verb == GR_VERB_INSERT || request->verb == GR_VERB_EXPIRE || marker != NULL;
     bool last = !adds && names->type != GR_TYPE_END && names->count == d->read.value.count;
     struct gr_record first =
-        last && gr_change_can_clear(d->seen) && GR_RULE(node, END_STAYS) // edit-2
+        last && gr_change_can_clear(d->seen) // edit-2
             ? gr_change_clear(arena, d->seen, origin->time)
             : gr_change_begin(arena, d->seen, &d->read.value, origin->time, canary);
     struct gr_record removes = gr_change_remove(arena, d->seen, names, canary);

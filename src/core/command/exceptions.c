@@ -57,7 +57,7 @@ void gr_exceptions_begin(
     *scan = (struct gr_exceptions){
         .reads = GR_PAGES / gr_pages_per_read(&key->copy.census, node->config.batch_elements),
         .is_due = gr_value_of(&node->scratch, state, tx->tag.time).due,
-        .verifies = key->was_read && key->has_digest && GR_RULE(node, CHANGE_UNNOTICED)};
+        .verifies = key->was_read && key->has_digest};
     struct gr_record head = gr_folder_part(&node->scratch, state, &(struct gr_scope){0});
     scan->head = gr_record_copy(&scan->arena, &head, false);
     scan->context =
@@ -112,8 +112,7 @@ bool gr_exceptions_are_found(
 }
 
 // exceptions-1.
-static bool is_exception(
-    const struct gr_node *node, const struct gr_used_key *key, const struct gr_record *row)
+static bool is_exception(const struct gr_used_key *key, const struct gr_record *row)
 {
     const struct gr_context *context = &key->exceptions->context;
     bool is_late = !gr_context_includes(context, &row->context), is_foreign = false;
@@ -122,8 +121,7 @@ static bool is_exception(
         is_late |= !gr_context_covers(context, &at->dot);
         is_foreign |= at->share && (key->local || !gr_pen_holds(&key->pen, at));
     }
-    return (is_late && GR_RULE(node, CLEAR_UNPROVEN)) ||
-           (is_foreign && GR_RULE(node, FOREIGN_SHARES));
+    return is_late || is_foreign;
 }
 
 static void collect(struct gr_node *node, struct gr_used_key *key, const struct gr_record *pages)
@@ -131,7 +129,7 @@ static void collect(struct gr_node *node, struct gr_used_key *key, const struct 
     struct gr_exceptions *scan = key->exceptions;
     for (uint32_t i = 0; i < gr_record_elements(pages); i++) {
         struct gr_element element = pages->folder->element[i];
-        if (!is_exception(node, key, &element.record))
+        if (!is_exception(key, &element.record))
             continue;
         if (scan->count == scan->capacity) {
             scan->capacity = 2 * scan->capacity + 8;
@@ -204,7 +202,7 @@ static bool is_valid(struct gr_node *node, const struct gr_transaction *tx,
 {
     bool is_due = gr_value_elements_are_due(read, tx->tag.time) ||
                   gr_value_of(&node->scratch, read, tx->tag.time).due; // value-5
-    if (scan->is_due && !is_due && GR_RULE(node, EXPIRY_UNWATCHED))
+    if (scan->is_due && !is_due)
         return false;
     return scan->stage == REMOVES || gr_context_includes(&read->context, &scan->context);
 }

@@ -158,7 +158,7 @@ static bool write_draft(
     write.draft = *draft;
     write.is_cold = task->is_cold;
     write.degraded = task->is_degraded || command->degraded;
-    write.restores = command->request.verb == GR_VERB_RESTORE && GR_RULE(node, RESTORE_LIMITED);
+    write.restores = command->request.verb == GR_VERB_RESTORE;
     task->state = WRITING;
     task->advanced = node->now;
     gr_timer_stop(&node->timers, &task->call.timer);
@@ -187,8 +187,7 @@ static bool run(struct gr_node *node, struct gr_task *task, struct gr_keyop *op,
     gr_decide(node, &decision);
     if (task->is_degraded || task->is_ownerless)
         gr_degraded_check(node, &decision, task->is_ownerless);
-    bool has_steps =
-        request->verb == GR_VERB_POP && decision.result.more != NULL && GR_RULE(node, POP_SPLIT);
+    bool has_steps = request->verb == GR_VERB_POP && decision.result.more != NULL;
     if (has_steps || decision.result.err == GR_ERR_PAGED || // execute-7
         gr_abandoned_refuses(node, &decision)) {
         refuse(node, task, GR_ERR_PAGED);
@@ -274,7 +273,7 @@ static void leave_replica(struct gr_node *node, struct gr_task *task, enum gr_er
 {
     struct gr_command *command = &task->command;
     if (err != GR_ERR_NOT_OWNER || command->kind != GR_COMMAND_COMMIT ||
-        gr_task_has_lost_lock(node, task) || !GR_RULE(node, LEAVER_ABORTS)) {
+        gr_task_has_lost_lock(node, task)) {
         refuse(node, task, err);
         return;
     }
@@ -326,7 +325,7 @@ static enum gr_turn on_lock_turn(
 {
     (void)filled;
     struct gr_task *task = find(node, op->call);
-    if (task == NULL || (GR_RULE(node, BEHIND_UNLOCKED) && !take_lock(node, task, op)))
+    if (task == NULL || !take_lock(node, task, op))
         return GR_TURN_DONE;
     task->is_behind = !task->command.local;
     start_read(node, task, task->is_behind ? LARGE : AS_NAMED);
@@ -345,7 +344,7 @@ static void on_local_read(struct gr_node *node, struct gr_task *task, const stru
     }
     struct gr_record seen = gr_task_ownerless_state(node, task, &own, read);
     gr_floors_cut(node, gr_ring_partition(node->ring, key_of(task)->slot), key_of(task), &seen);
-    seen = gr_change_prove(&node->scratch, &seen, NULL, node->config.canary);
+    seen = gr_change_prove(&node->scratch, &seen, NULL);
     if (task->command.kind == GR_COMMAND_RUN)
         (void)run(node, task, NULL, &seen, &pen);
     else
@@ -490,8 +489,7 @@ static void start_early_read(struct gr_node *node, struct gr_task *task)
 {
     gr_assert(task->state == CLAIMING && !task->command.local);
     struct gr_asker asker = asker_of(node, task);
-    if (task->early_read.ns != 0 || asker.timed || gr_claim_is_contested(task) ||
-        !GR_RULE(node, NO_EARLY_READ))
+    if (task->early_read.ns != 0 || asker.timed || gr_claim_is_contested(task))
         return;
     task->early_read = node->now;
     task->awaits_early_read = true;
@@ -503,7 +501,7 @@ static void start_early_read(struct gr_node *node, struct gr_task *task)
 
 static void on_granted(struct gr_node *node, struct gr_task *task)
 {
-    if (!gr_claim_was_idle_since(task, task->early_read) && GR_RULE(node, EARLY_READ_STALE))
+    if (!gr_claim_was_idle_since(task, task->early_read))
         task->awaits_early_read = false; // execute-8
     if (task->awaits_early_read)
         await_read(node, task);
@@ -537,7 +535,7 @@ static bool keeps_waiting(struct gr_node *node, struct gr_task *task)
     const struct gr_latch *latch = gr_latch_find(node, key_of(task)); // execute-9
     return latch != NULL && latch->lock != NULL && latch->lock->used.ns != 0 &&
            node->now.ns + 3 * call->timeout.ns < gr_call_end(call).ns &&
-           GR_RULE(node, BUSY_OWNER_TIMED) && gr_call_goes_on(node, call, latch->lock->used);
+           gr_call_goes_on(node, call, latch->lock->used);
 }
 
 void gr_execute_timer(struct gr_node *node, struct gr_call *call)

@@ -12,8 +12,7 @@ bool gr_task_may_await_owners(const struct gr_node *node, const struct gr_task *
         const struct gr_peer *owner = &node->peer[list.voter[i]];
         may_answer |= owner->silent || (owner->up && task->is_ownerless);
     }
-    return task->command.local && !task->awaits_owners && may_answer &&
-           GR_RULE(node, SILENT_UNAWAITED);
+    return task->command.local && !task->awaits_owners && may_answer;
 }
 
 // execute-3.
@@ -36,8 +35,8 @@ bool gr_may_coordinate(const struct gr_node *node, const struct gr_key *key)
 
 bool gr_task_has_lost_lock(struct gr_node *node, const struct gr_task *task)
 {
-    bool needs = task->command.has_lock || task->command.kind == GR_COMMAND_COMMIT ||
-                 (task->is_behind && GR_RULE(node, BEHIND_UNLOCKED));
+    bool needs =
+        task->command.has_lock || task->command.kind == GR_COMMAND_COMMIT || task->is_behind;
     return needs && gr_locks_find(node, &task->command.request.key, &task->owner) == NULL &&
            GR_RULE(node, LOST_LOCK_USED);
 }
@@ -54,8 +53,7 @@ bool gr_task_may_coordinate(
     const struct gr_request *request = &task->command.request;
     bool serves = node->config.service == GR_SERVICE_READY && node->wall.ms > 0;
     enum gr_err err = serves ? check_replica(node, &request->key) : GR_ERR_LOADING;
-    if (node->low_space && (err == GR_OK || err == GR_ERR_STALLED) && !task->command.accepts_full &&
-        GR_RULE(node, RESERVE_IGNORED))
+    if (node->low_space && (err == GR_OK || err == GR_ERR_STALLED) && !task->command.accepts_full)
         err = GR_ERR_NO_SPACE;
     if (err == GR_OK && task->call.asker.remote && !quorums_fit(request, node->ring->n))
         err = GR_ERR_NOT_OWNER; // the sender's ring may have a larger N (adopt-3)
@@ -80,7 +78,7 @@ bool gr_task_is_quorum_with_sender(const struct gr_node *node, const struct gr_t
 {
     const struct gr_request *request = &task->command.request;
     uint32_t partition = gr_ring_partition(node->ring, request->key.slot);
-    if (gr_node_may_have_missed(node, partition) && GR_RULE(node, MARKED_CARRIED)) // missed-3
+    if (gr_node_may_have_missed(node, partition)) // missed-3
         return false;
     struct gr_preference list = gr_holder_readers(node, partition);
     int own = gr_preference_voted(&list, node->config.self);

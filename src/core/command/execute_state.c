@@ -38,7 +38,7 @@ static struct gr_record combine(struct gr_node *node, const struct gr_task *task
     if (task->combined == GR_COMBINED_OWN)
         return *own;
     if (task->combined == GR_COMBINED_OTHER)
-        return gr_change_overlay(arena, read, own, scope, node->config.canary);
+        return gr_change_overlay(arena, read, own, scope);
     struct gr_scope rows = {.section = scope->section, .type = scope->type};
     rows.all = !gr_record_is_part(own) && !gr_record_is_part(read);
     struct gr_record a = gr_folder_part(arena, own, &rows), b = gr_folder_part(arena, read, &rows);
@@ -57,7 +57,7 @@ static struct gr_record prove(struct gr_node *node, const struct gr_task *task,
         seen = gr_folder_with_rest(&node->scratch, &seen, &rest);
     }
     struct gr_pen pen = gr_count_pen(node, op->partition);
-    return gr_change_prove(&node->scratch, &seen, &pen, node->config.canary);
+    return gr_change_prove(&node->scratch, &seen, &pen);
 }
 
 // decide-6. The command has named every field of a paged hash. Only a part may lack values.
@@ -152,7 +152,7 @@ struct gr_record gr_task_ownerless_state(struct gr_node *node, const struct gr_t
 {
     struct gr_arena *arena = &node->scratch;
     struct gr_record kept = gr_record_copy(arena, own, false); // the write replaces the entry
-    if (!gr_record_is_part(read) || kept.folder == NULL || !GR_RULE(node, OWNERLESS_UNSCOPED))
+    if (!gr_record_is_part(read) || kept.folder == NULL)
         return gr_record_merge(arena, read, &kept);
     struct gr_scope scope = gr_command_scope(&task->command);
     bool is_complete = !scope.all && !gr_scope_selects(&scope); // The read has all of the scope.
@@ -178,8 +178,7 @@ struct gr_record gr_task_state(struct gr_node *node, const struct gr_task *task,
                                 : combine(node, task, &op->scope, own, read);
     gr_floors_cut(node, op->partition, &op->key, &seen);
     // exceptions-2. A read of some pages needs the same context, even if those are the whole key.
-    bool reads_pages =
-        op->scope.section != NULL && op->scope.type == GR_TYPE_NONE && GR_RULE(node, PAGES_GAP);
+    bool reads_pages = op->scope.section != NULL && op->scope.type == GR_TYPE_NONE;
     if ((gr_record_is_paged(&seen) || reads_pages) && task->combined != GR_COMBINED_OTHER)
         seen.context = gr_dots_with_own(node, op, &seen.context);
     if (gr_record_is_paged(&seen))

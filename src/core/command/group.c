@@ -154,8 +154,7 @@ static void on_acked(
 static void commit(struct gr_node *node, struct gr_tx_group *group)
 {
     struct gr_transaction *tx = gr_transaction_find(node, group->tag.number);
-    if (group->is_ordered && GR_RULE(node, UNITS_OVERLAP) && !gr_commit_order_sort(node, tx) &&
-        GR_RULE(node, UNITS_INTERLOCK)) {
+    if (group->is_ordered && GR_RULE(node, UNITS_OVERLAP) && !gr_commit_order_sort(node, tx)) {
         dissolve(node, group); // group-7
         return;
     }
@@ -231,8 +230,7 @@ void gr_group_timer(struct gr_node *node, struct gr_call *call)
         dissolve(node, group);
         return;
     }
-    if (GR_RULE(node, GROUP_WAITS))
-        gr_timer_set(&node->timers, &call->timer, call->deadline);
+    gr_timer_set(&node->timers, &call->timer, call->deadline);
     if (!was_locking || group->stage != GR_GROUP_EVALUATES)
         return;
     group->current = group->attempts.first;
@@ -298,8 +296,7 @@ static void join(struct gr_node *node, struct gr_tx_group *group, const struct g
     gr_list_append(&group->attempts, &attempt->link);
     gr_map_insert(&node->grouped, &attempt->by_number, attempt->tag.number);
     gr_group_declare(node, group, first);
-    if (attempt->units > 1 && group->call.timer.place == 0 &&
-        GR_RULE(node, GROUP_WAITS)) { // group-5
+    if (attempt->units > 1 && group->call.timer.place == 0) { // group-5
         group->call.deadline = gr_instant_after(node->now, group->call.timeout);
         gr_timer_set(&node->timers, &group->call.timer, group->call.deadline);
     }

@@ -171,7 +171,7 @@ bool gr_group_lock_rest(struct gr_node *node, struct gr_tx_group *group)
             gr_group_abort(node, group);
             gr_group_lock_first(node, group, hash);
         } else if (group->stage == GR_GROUP_GATHERS || group->next_key == NULL) {
-            if (tx->units < group->units && tx->key_count > 0 && GR_RULE(node, GROUP_READS_EARLY))
+            if (tx->units < group->units && tx->key_count > 0)
                 gr_transaction_drop_copy(node, tx, tx->key[0]); // group_keys-5
             tx->units = group->units;
             group->stage++;

@@ -168,7 +168,7 @@ void gr_locks_timer(struct gr_node *node, struct gr_call *call)
     struct holder *holder = (struct holder *)call;
     gr_health_suspect(node, holder->owner.member); // nothing else may wait for that node
     if (!gr_health_is_awaited(node, holder->owner.member) && blocks_others(holder) &&
-        GR_RULE(node, OVERDUE_KEEPS_LOCKS) && GR_RULE(node, LOCK_KEPT)) {
+        GR_RULE(node, LOCK_KEPT)) {
         gr_locks_release_all(node, &holder->owner);
         return;
     }

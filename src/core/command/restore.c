@@ -30,7 +30,7 @@ static struct gr_origin origin_above(
     struct gr_node *node, const struct gr_origin *stored, gr_hybrid above)
 {
     gr_hybrid now = gr_node_hybrid(node, 0);
-    gr_hybrid time = GR_RULE(node, RESTORE_NEW_TIME) ? GR_MIN(stored->time, now) : now;
+    gr_hybrid time = GR_MIN(stored->time, now);
     above += above < UINT64_MAX;
     return (struct gr_origin){GR_MAX(GR_MAX(time, above), GR_HYBRID_FIRST), stored->id};
 }
@@ -64,7 +64,7 @@ static enum gr_err restore_string(struct gr_node *node, struct gr_decision *d, b
     const struct gr_request *request = d->request;
     struct gr_arena *arena = &node->scratch;
     gr_hybrid above = gr_record_time_max(d->seen);
-    if (!replaces && !(lacks_sibling(d, &above) && GR_RULE(node, RESTORE_ONE_SIBLING)))
+    if (!replaces && !lacks_sibling(d, &above))
         return GR_OK;
     struct gr_sibling *sibling = gr_arena_array(arena, struct gr_sibling, 1);
     *sibling = (struct gr_sibling){.dot = d->dot,
@@ -150,16 +150,15 @@ static enum gr_err restore_part(struct gr_node *node, struct gr_decision *d, boo
     const struct gr_sibling *marker =
         gr_record_winner(gr_folder_find(d->seen, GR_TYPE_END, gr_bytes(NULL, 0)));
     d->result.integer = replaces ? GR_RESTORE_WRITTEN : check_marker(d, marker);
-    if (!replaces && (d->result.integer != GR_RESTORE_WRITTEN ||
-                         marker->origin.id.number != LOADING || !GR_RULE(node, RESTORE_ONE_PART)))
+    if (!replaces &&
+        (d->result.integer != GR_RESTORE_WRITTEN || marker->origin.id.number != LOADING))
         return GR_OK;
     struct gr_origin origin = origin_above(
         node, part->origin, replaces ? gr_record_time_max(d->seen) : marker->origin.time);
     struct gr_sibling *end = gr_arena_array(&node->scratch, struct gr_sibling, 1);
     *end = (struct gr_sibling){
         .origin = {origin.time, {origin.id.run, part->has_more ? LOADING : LOADED}},
-        .expires.ms =
-            GR_RULE(node, RESTORE_TTL_LAST) || !part->has_more ? d->request->expires.ms : 0};
+        .expires = d->request->expires};
     bool writes_end = replaces ? part->has_more || end->expires.ms != 0 : !part->has_more;
     write_elements(node, d, replaces, &origin, writes_end ? end : NULL);
     return GR_OK;
@@ -176,7 +175,7 @@ enum gr_err gr_restore_decide(struct gr_node *node, struct gr_decision *d)
     if (largest > node->config.value_max)
         return GR_ERR_LIMIT_VALUE;
     bool replaces = !request->restore.continues && // restore-1
-                    (!request->nx || !gr_decide_has_value(d) || !GR_RULE(node, RESTORE_OVERWRITES));
+                    (!request->nx || !gr_decide_has_value(d));
     if (replaces && !gr_change_can_clear(d->seen))
         return GR_ERR_PAGED;
     d->result.expires = request->expires;

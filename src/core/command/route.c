@@ -84,8 +84,7 @@ static int rank_of(const struct gr_node *node, uint32_t partition, uint16_t vote
     bool is_far = node->config.w == GR_QUORUM_LOCAL && node->peer[voter].far;
     bool prefers_other = voter != coordination->decliner &&
                          !gr_instant_reached(node->now, coordination->declined_until);
-    return 4 * is_far + 2 * (gr_health_is_demoted(node, voter) && GR_RULE(node, SLOW_CHOSEN)) +
-           prefers_other;
+    return 4 * is_far + 2 * gr_health_is_demoted(node, voter) + prefers_other;
 }
 
 static int choose(const struct gr_node *node, const struct gr_key *key, const struct route *route)
@@ -173,8 +172,7 @@ static bool suits_full_owner(const struct gr_node *node, const struct gr_command
 {
     return command->refusal == GR_ERR_NO_SPACE &&
            (command->kind == GR_COMMAND_LOCK ? node->low_space
-                                             : !gr_decide_only_adds(&command->request)) &&
-           GR_RULE(node, FULL_UNORDERED);
+                                             : !gr_decide_only_adds(&command->request));
 }
 
 // route-12.
@@ -207,8 +205,7 @@ static void next_strict_target(struct gr_node *node, struct route *route)
 static bool is_needed(struct gr_node *node, const struct route *route)
 {
     return route->command.kind != GR_COMMAND_LOCK || route->command.peeks ||
-           !gr_transaction_has_failed(node, route->command.transaction) ||
-           !GR_RULE(node, FAILED_EXTENDED);
+           !gr_transaction_has_failed(node, route->command.transaction);
 }
 
 // The target, if there was one, has certainly not executed the command.
@@ -228,8 +225,7 @@ static void next_target(struct gr_node *node, struct route *route)
                    : choose(node, &route->command.request.key, route);
     if (route->tried_count > 0)
         gr_probe(&node->probes, GR_PROBE_COMMAND_FAILOVER);
-    if (next == GR_ROUTE_ANY && route->was_declined && !route->command.insists &&
-        GR_RULE(node, NEVER_INSISTS)) {
+    if (next == GR_ROUTE_ANY && route->was_declined && !route->command.insists) {
         route->command.insists = true; // route-11
         route->tried_count = 0;
         next = choose(node, &route->command.request.key, route);
@@ -288,7 +284,7 @@ static bool send_command(struct gr_node *node, struct route *route)
 static void set_timer(struct gr_node *node, struct route *route)
 {
     struct gr_instant at = route->call.deadline;
-    if (route->pinned && route->command.kind == GR_COMMAND_LOCK && GR_RULE(node, LOAD_ONCE))
+    if (route->pinned && route->command.kind == GR_COMMAND_LOCK)
         at.ns = GR_MIN(at.ns, node->now.ns + 2 * node->config.read_timeout.ns); // route-8
     gr_timer_set(&node->timers, &route->call.timer, at);
 }
@@ -386,8 +382,7 @@ static bool is_too_slow(
     return result->err == GR_ERR_READ_QUORUM && route->target != node->config.self &&
            result->timeout.ns >= node->config.failover_timeout.ns && !route->call.asker.timed &&
            (route->tried_count == 1 ||
-               node->now.ns < route->call.begun.ns + node->config.write_timeout.ns) &&
-           GR_RULE(node, SLOW_COORDINATOR);
+               node->now.ns < route->call.begun.ns + node->config.write_timeout.ns);
 }
 
 // route-10.
@@ -395,7 +390,7 @@ static bool is_stuck_at_demoted(
     const struct gr_node *node, const struct route *route, const struct gr_result *result)
 {
     return result->err == GR_ERR_TIMEOUT && gr_health_is_demoted(node, route->target) &&
-           !route->pinned && !route->call.asker.timed && GR_RULE(node, STUCK_AT_DEMOTED);
+           !route->pinned && !route->call.asker.timed;
 }
 
 // route-7, route-10.
@@ -496,8 +491,7 @@ void gr_route_timer(struct gr_node *node, struct gr_call *call)
     if (!route->gives_up && !gr_instant_reached(node->now, call->deadline)) { // route-8
         gr_assert(route->command.has_lock && !may_have_written(route));
         bool is_first = node->now.ns - call->begun.ns < 4 * node->config.read_timeout.ns;
-        if (route->state == SENT &&
-            ((is_first && GR_RULE(node, LOAD_NEEDS_HEDGE)) || gr_hedge_take(node)))
+        if (route->state == SENT && (is_first || gr_hedge_take(node)))
             (void)send_command(node, route);
         set_timer(node, route);
     } else if (!route->gives_up && is_needed(node, route) &&

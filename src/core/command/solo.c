@@ -87,7 +87,7 @@ static void on_step(struct gr_node *node, struct solo *solo, const struct gr_res
 {
     struct gr_request *next = &solo->next;
     keep_result(solo, step);
-    if (solo->clears_first && step->merged != NULL && GR_RULE(node, TTL_REREAD)) {
+    if (solo->clears_first && step->merged != NULL) {
         struct gr_record ttl =
             gr_change_restate(&node->scratch, step->merged, &(struct gr_scope){0});
         solo->ttl = gr_record_copy(&solo->call.arena, &ttl, false);

@@ -33,12 +33,12 @@ void gr_strict_on_grant(struct gr_node *node, struct gr_transaction *tx, struct 
 }
 
 // strict_commit-5.
-struct gr_wall gr_strict_time_of_due(struct gr_node *node, struct gr_transaction *tx,
-    const struct gr_used_key *key, struct gr_wall now)
+struct gr_wall gr_strict_time_of_due(
+    struct gr_node *node, struct gr_transaction *tx, const struct gr_used_key *key)
 {
-    if (tx->units > 0 && GR_RULE(node, STRICT_GROUP_UNEXPIRED))
+    if (tx->units > 0)
         gr_transaction_restart_alone(node, tx);
-    return GR_RULE(node, STRICT_EXPIRES_EARLY) ? key->granted : now;
+    return key->granted;
 }
 
 // strict_commit-4.
@@ -61,7 +61,7 @@ enum gr_err gr_strict_link_parts(struct gr_node *node, struct gr_transaction *tx
         struct gr_used_key *key = tx->key[i];
         struct gr_used_key **other = &first[gr_ring_partition(node->ring, key->key.slot)];
         key->next_part = NULL;
-        if (!key->locked || key->term == 0 || !GR_RULE(node, STRICT_PARTS_SEPARATE))
+        if (!key->locked || key->term == 0)
             continue;
         *other = *other != NULL ? *other : key;
         if ((*other)->term != key->term) // strict_commit-2
@@ -76,7 +76,7 @@ enum gr_err gr_strict_link_parts(struct gr_node *node, struct gr_transaction *tx
             continue;
         const struct gr_used_key *head = first[gr_ring_partition(node->ring, key->key.slot)];
         key->last = head->last;
-        if (key == head && !do_parts_fit(head) && GR_RULE(node, STRICT_LIMIT_LATE))
+        if (key == head && !do_parts_fit(head))
             return GR_ERR_LIMIT_STRICT;
     }
     return GR_OK;

@@ -64,7 +64,7 @@ void gr_strict_decide(struct gr_node *node, struct gr_decision *d)
 {
     const struct gr_request *request = d->request;
     bool updates = request->op == GR_OP_UPDATE;
-    if (updates && is_outdated(d) && GR_RULE(node, STRICT_CONTEXT_IGNORED)) {
+    if (updates && is_outdated(d)) {
         d->result = (struct gr_result){.outcome = GR_REJECTED, .err = GR_ERR_STRICT_CHANGED};
         return;
     }

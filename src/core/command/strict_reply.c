@@ -98,6 +98,5 @@ bool gr_strict_task_has_lock(
 {
     const struct gr_task *task = &strict->task;
     const struct gr_lock *lock = gr_locks_find(node, &task->command.request.key, &task->owner);
-    return term != NULL && lock != NULL &&
-           (lock->term == gr_term_id(term) || !GR_RULE(node, STRICT_LOCK_OUTLIVES));
+    return term != NULL && lock != NULL && lock->term == gr_term_id(term);
 }

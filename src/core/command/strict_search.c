@@ -51,7 +51,7 @@ bool gr_strict_search_goes_on(struct gr_node *node, struct gr_strict_search *sea
         err == GR_ERR_STRICT_QUORUM || err == GR_ERR_STRICT_LOST ||
         ((class == GR_CLASS_OURS || class == GR_CLASS_CORRUPTION) && !result->disk_full);
     if (result->outcome == GR_REJECTED && (is_temporary || is_lasting)) {
-        if (result->reached > 0 && GR_RULE(node, STRICT_QUEUE_COUNTED)) { // strict_search-4
+        if (result->reached > 0) { // strict_search-4
             *search = (struct gr_strict_search){.dequeued = node->now};
             command->insists = false;
         }

@@ -130,14 +130,12 @@ static void tell(struct gr_node *node, struct gr_transaction *tx, const struct g
 // ---- locking ---------------------------------------------------------------------------------
 
 // transaction-8. The state replaces what the copy has.
-static void note_digest(
-    struct gr_node *node, struct gr_used_key *key, const struct gr_record *state)
+static void note_digest(struct gr_used_key *key, const struct gr_record *state)
 {
     if (!gr_record_is_part(state) && !key->has_digest)
         return;
     uint64_t digest = gr_folder_census(state).digest;
-    key->has_changed |= key->was_read && key->has_digest && digest != key->digest &&
-                        GR_RULE(node, CHANGE_UNNOTICED);
+    key->has_changed |= key->was_read && key->has_digest && digest != key->digest;
     key->digest = digest;
     key->has_digest = true;
 }
@@ -151,7 +149,7 @@ static void take_state(struct gr_node *node, struct gr_transaction *tx, struct g
     }
     bool extends = key->copy.extends && gr_record_is_part(state), was_counted = key->copy.counted;
     if (!extends)
-        note_digest(node, key, state);
+        note_digest(key, state);
     gr_working_load(
         &key->copy, &node->scratch, state, &step->scope, gr_decide_counts(&step->request));
     if (extends && was_counted && !key->copy.counted && !tx->wrote) // working-10
@@ -337,12 +335,12 @@ static enum progress run(struct gr_node *node, struct gr_transaction *tx, struct
                            ? !gr_decide_only_adds(request)
                            : key->is_degraded && !gr_transaction_may_degrade(node, tx, request);
     if (is_too_weak && !key->in_dirty.in && !key->is_cleared) { // transaction-6
-        key->was_too_weak = GR_RULE(node, WEAK_AGAIN);
+        key->was_too_weak = true;
         gr_transaction_drop_copy(node, tx, key);
     }
     struct gr_wall now = GR_RULE(node, MANY_TIMES) ? tx->tag.time : node->wall; // transaction-2
     if (key->expires.ms != 0 && now.ms >= key->expires.ms)
-        now = gr_strict_time_of_due(node, tx, key, now);
+        now = gr_strict_time_of_due(node, tx, key);
     struct gr_record seen;
     if (key->exceptions != NULL
             ? !gr_exceptions_are_found(node, key, ret_scope)
@@ -357,7 +355,7 @@ static enum progress run(struct gr_node *node, struct gr_transaction *tx, struct
         .share = gr_draft_share_dot(key->pen.actor, key->copy.shares + 1),
         .conditional = key->was_read,
         .replicas_differ = key->replicas_differ && gr_decide_removes(request),
-        .defers_limit = GR_RULE(node, STEP_LIMITED)};
+        .defers_limit = true};
     (key->term != 0 ? gr_strict_decide : gr_decide)(node, &decision);
     if (!gr_transaction_check_degraded(node, tx, key, &decision)) {
         restart_strictly(tx);
@@ -367,19 +365,13 @@ static enum progress run(struct gr_node *node, struct gr_transaction *tx, struct
         gr_transaction_restart_alone(node, tx);
         return WAITS;
     }
-    bool has_scans = asker->kind == GR_ASKER_HERE || GR_RULE(node, CLEAR_UNLOCKS);
-    if (decision.result.err == GR_ERR_PAGED && !has_scans) { // transaction-7
-        add_step(node, &tx->barriers, asker, request);
-        return ANSWERED;
-    }
     if (clears(&decision) && check_clear(node, tx, key, &decision) == WAITS)
         return WAITS;
     if (key->in_dirty.in && decision.result.written && key->exceptions == NULL &&
         !gr_transaction_fits_draft(node, &key->copy, &decision.delta) &&
-        !gr_transaction_defers_write(node, key, &decision)) { // transaction_limits-1
+        !gr_transaction_defers_write(key, &decision)) { // transaction_limits-1
         gr_probe(&node->probes, GR_PROBE_WRITE_FULL);
-        tx->wanted =
-            GR_MAX(tx->wanted, GR_RULE(node, SIZE_UNLOCKS) ? GR_ROUND_KEEP : GR_ROUND_RELEASE);
+        tx->wanted = GR_MAX(tx->wanted, GR_ROUND_KEEP);
         return WAITS;
     }
     finish_step(node, tx, key, &decision, asker);
@@ -463,7 +455,7 @@ static void end(struct gr_node *node, struct gr_transaction *tx, const struct st
         result.durable = least.durable;
     }
     struct gr_unit_outcomes outcomes;
-    if (tx->units > 0 && result.outcome == GR_INDETERMINATE && GR_RULE(node, GROUP_ONE_OUTCOME)) {
+    if (tx->units > 0 && result.outcome == GR_INDETERMINATE) {
         outcomes = gr_commit_outcomes(node, tx);
         result.outcomes = &outcomes;
     }
@@ -507,8 +499,7 @@ static bool is_barrier(
         return request->for_context;
     bool own = (request->w != tx->w && request->w != node->config.w) ||
                request->pw > node->config.pw || request->dw != 0 || request->timeout.ns > 0;
-    if (request->op != GR_OP_UPDATE ||
-        (own && !(request->inherited && GR_RULE(node, BUCKET_SPLITS))))
+    if (request->op != GR_OP_UPDATE || (own && !request->inherited))
         return true;
     return request->verb == GR_VERB_ADD &&
            (request->add == GR_ADD_TICKET || request->once.counter != 0);
@@ -535,7 +526,7 @@ static void forget_state(struct gr_node *node, struct gr_transaction *tx, struct
 // transaction_limits-3.
 static void begin_round(struct gr_node *node, struct gr_transaction *tx, enum gr_round round)
 {
-    enum gr_err err = gr_transaction_check_sizes(node, tx);
+    enum gr_err err = gr_transaction_check_sizes(tx);
     if (err == GR_OK && tx->has_strict)
         err = gr_strict_link_parts(node, tx);
     if (err == GR_OK)
@@ -662,7 +653,7 @@ void gr_transaction_on_unreachable(struct gr_node *node, struct gr_call *call, u
     bool lost = false;
     for (uint32_t i = 0; i < tx->key_count; i++)
         lost |= tx->key[i]->locked && tx->key[i]->coordinator == peer;
-    if (lost && GR_RULE(node, STAGE_UNLOCKED))
+    if (lost)
         tx->stages_end = node->now; // commit_order-4
     if (lost && !tx->wrote && tx->round == GR_ROUND_NONE && GR_RULE(node, LOST_LOCK_USED)) {
         give_way(node, tx);

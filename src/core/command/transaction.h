@@ -242,11 +242,9 @@ void gr_transaction_limit_memory(struct gr_node *node, struct gr_transaction *tx
 // transaction_limits-3. Before the decision's change is applied.
 void gr_transaction_note_excess(struct gr_used_key *key, const struct gr_decision *decision);
 // transaction_limits-4. The decision's change is added to the draft even if it does not fit.
-bool gr_transaction_defers_write(
-    const struct gr_node *node, const struct gr_used_key *key, const struct gr_decision *decision);
+bool gr_transaction_defers_write(const struct gr_used_key *key, const struct gr_decision *decision);
 // transaction_limits-3. The error of a changed key that exceeds its size limit, or GR_OK.
-[[nodiscard]] enum gr_err gr_transaction_check_sizes(
-    struct gr_node *node, const struct gr_transaction *tx);
+GR_MUST_USE enum gr_err gr_transaction_check_sizes(const struct gr_transaction *tx);
 
 // ---- transaction_degraded.c --------------------------------------------------------------------
 
@@ -288,8 +286,8 @@ struct gr_unit_outcomes gr_commit_outcomes(
 // ---- strict_commit.c ----------------------------------------------------------------------
 
 // The time at which a step sees a strict key whose TTL has passed at `now`.
-struct gr_wall gr_strict_time_of_due(struct gr_node *node, struct gr_transaction *tx,
-    const struct gr_used_key *key, struct gr_wall now);
+struct gr_wall gr_strict_time_of_due(
+    struct gr_node *node, struct gr_transaction *tx, const struct gr_used_key *key);
 // The transaction has got a lock, and has strict keys. `is_first`: it had no lock on that key.
 void gr_strict_on_grant(struct gr_node *node, struct gr_transaction *tx, struct gr_used_key *key,
     const struct gr_lock_grant *grant, bool is_first);

@@ -15,15 +15,15 @@ bool gr_transaction_bars_write(
     const struct gr_node *node, const struct gr_transaction *tx, const struct gr_request *request)
 {
     return tx->is_degraded && !node->config.is_available &&
-           (tx->has_stale_reply || !gr_degraded_is_safe(request)) && GR_RULE(node, DEGRADED_WRITES);
+           (tx->has_stale_reply || !gr_degraded_is_safe(request));
 }
 
 bool gr_transaction_check_degraded(const struct gr_node *node, struct gr_transaction *tx,
     struct gr_used_key *key, struct gr_decision *decision)
 {
     const struct gr_request *request = decision->request;
-    if (request->is_rewritten && key->is_degraded && !key->is_ownerless && !tx->is_degraded &&
-        GR_RULE(node, REWRITE_REFUSED)) { // degraded-7
+    if (request->is_rewritten && key->is_degraded && !key->is_ownerless &&
+        !tx->is_degraded) { // degraded-7
         key->is_degraded = false;
         key->anyhow = key->is_cleared = true;
     }

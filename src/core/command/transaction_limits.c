@@ -21,8 +21,7 @@ uint32_t gr_node_write_elements(const struct gr_node *node)
     enum { ELEMENT_MEMORY = 2048 }; // of memory_max, so that a write takes a fraction of it
     size_t fit =
         GR_MAX(node->config.memory_max / ELEMENT_MEMORY, (size_t)node->config.batch_elements);
-    return GR_RULE(node, WRITE_SPLIT) ? (uint32_t)GR_MIN(node->config.write_elements, fit)
-                                      : node->config.batch_elements;
+    return (uint32_t)GR_MIN(node->config.write_elements, fit);
 }
 
 static size_t write_bytes(const struct gr_node *node)
@@ -81,8 +80,7 @@ void gr_transaction_limit_memory(struct gr_node *node, struct gr_transaction *tx
         gr_transaction_drop_copy(node, tx, key);
     }
     if (tx->weight > most / 4 * 3 && tx->dirty.count > 0)
-        tx->wanted =
-            GR_MAX(tx->wanted, GR_RULE(node, SIZE_UNLOCKS) ? GR_ROUND_KEEP : GR_ROUND_RELEASE);
+        tx->wanted = GR_MAX(tx->wanted, GR_ROUND_KEEP);
 }
 
 void gr_transaction_note_excess(struct gr_used_key *key, const struct gr_decision *decision)
@@ -110,16 +108,15 @@ static enum gr_err check_size(const struct gr_used_key *key)
         excess->type, count > excess->count ? count : 0, bytes > excess->bytes ? bytes : 0);
 }
 
-bool gr_transaction_defers_write(
-    const struct gr_node *node, const struct gr_used_key *key, const struct gr_decision *decision)
+bool gr_transaction_defers_write(const struct gr_used_key *key, const struct gr_decision *decision)
 {
-    return GR_RULE(node, EXCESS_COMMITS) && (decision->excess != GR_OK || check_size(key) != GR_OK);
+    return decision->excess != GR_OK || check_size(key) != GR_OK;
 }
 
-enum gr_err gr_transaction_check_sizes(struct gr_node *node, const struct gr_transaction *tx)
+enum gr_err gr_transaction_check_sizes(const struct gr_transaction *tx)
 {
     enum gr_err err = GR_OK;
     for (struct gr_list_node *at = tx->dirty.first; at != NULL && err == GR_OK; at = at->after)
         err = check_size(GR_CONTAINER(at, struct gr_used_key, in_dirty));
-    return GR_RULE(node, RESULT_UNLIMITED) ? err : GR_OK;
+    return err;
 }

@@ -119,8 +119,7 @@ static struct gr_scope scope_of_changed(struct gr_node *node, const struct gr_wo
     const struct gr_request *request, struct gr_wall now)
 {
     struct gr_scope needed = gr_request_scope(request);
-    if (!gr_type_is_collection(needed.type) || request->verb == GR_VERB_RESTORE ||
-        !GR_RULE(node, WRONG_TYPE_LOADS))
+    if (!gr_type_is_collection(needed.type) || request->verb == GR_VERB_RESTORE)
         return needed;
     const struct gr_folder *changed = copy->draft.record.folder;
     uint8_t type = shown_type(copy, &node->scratch, now);
@@ -132,10 +131,9 @@ static struct gr_scope scope_of_changed(struct gr_node *node, const struct gr_wo
 }
 
 // working-8.
-static bool is_emptied(const struct gr_node *node, const struct gr_working *copy)
+static bool is_emptied(const struct gr_working *copy)
 {
-    return gr_type_is_collection(copy->paged_type) && copy->census.count[copy->paged_type] == 0 &&
-           GR_RULE(node, EMPTIED_REFILLS);
+    return gr_type_is_collection(copy->paged_type) && copy->census.count[copy->paged_type] == 0;
 }
 
 // working-5. What must be loaded for a request that the part in the copy cannot be extended for.
@@ -144,7 +142,7 @@ static struct gr_scope with_changed(struct gr_node *node, const struct gr_workin
 {
     struct gr_arena *scratch = &node->scratch;
     const struct gr_scope removed = {.type = copy->paged_type};
-    if (is_emptied(node, copy))
+    if (is_emptied(copy))
         needed = &removed;
     struct gr_scope named = {.name = needed->name, .count = needed->count, .type = needed->type};
     if (!gr_type_is_collection(named.type))
@@ -217,7 +215,7 @@ static bool has_rows_at_end(
     struct gr_working_end end = end_of(needed);
     if (end.type == GR_TYPE_NONE || end.type != copy->end.type ||
         end.is_last != copy->end.is_last || needed->count > 0 || window == NULL ||
-        !copy->census.paged || copy->has_bare || !GR_RULE(node, POPS_RELOAD))
+        !copy->census.paged || copy->has_bare)
         return false;
     struct gr_item *item;
     uint32_t count = gr_value_items(&node->scratch, state, end.type, &item);
@@ -236,7 +234,7 @@ static bool has_scope(struct gr_node *node, struct gr_working *copy, bool counts
     if (gr_scope_selects(&needed) || (uncounted && copy->census.paged)) {
         copy->has_section = copy->has_section || has_rows_at_end(node, copy, &needed);
         if (!copy->has_section)
-            *ret_scope = is_heavy(node, copy) || is_emptied(node, copy)
+            *ret_scope = is_heavy(node, copy) || is_emptied(copy)
                              ? heavy_scope(node, copy, &needed, now)
                              : with_changed(node, copy, &needed, now);
         return copy->has_section;

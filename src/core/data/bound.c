@@ -69,7 +69,7 @@ static void add_dots(
 }
 
 const struct gr_bound *gr_bound_raise(struct gr_arena *arena, const struct gr_bound *bound,
-    const struct gr_record *stored, uint64_t horizon, enum gr_canary canary)
+    const struct gr_record *stored, uint64_t horizon)
 {
     if (bound == NULL)
         return NULL;
@@ -83,13 +83,11 @@ const struct gr_bound *gr_bound_raise(struct gr_arena *arena, const struct gr_bo
         for (uint32_t k = 0; k < row->count; k++) {
             const struct gr_sibling *sibling = &row->sibling[k];
             add_dots(arena, &all, &sibling->dot, 1);
-            if (sibling->share && GR_RULE_OF(canary, BOUND_HOLDERS))
+            if (sibling->share)
                 add_holder(raised, sibling->origin.id.run, sibling->dot.actor);
         }
-        if (GR_RULE_OF(canary, BOUND_VALUES)) {
-            add_dots(arena, &all, row->context.vv, row->context.vv_count);
-            add_dots(arena, &all, row->context.cloud, row->context.cloud_count);
-        }
+        add_dots(arena, &all, row->context.vv, row->context.vv_count);
+        add_dots(arena, &all, row->context.cloud, row->context.cloud_count);
     }
     bool shortens = false;
     for (uint32_t i = 0; i < all.count && horizon > 0; i++)

@@ -26,7 +26,7 @@ static inline bool gr_bound_is_known(const struct gr_bound *bound)
 
 // The bound after a write has stored these elements. `horizon` is that of the partition clock.
 const struct gr_bound *gr_bound_raise(struct gr_arena *arena, const struct gr_bound *bound,
-    const struct gr_record *stored, uint64_t horizon, enum gr_canary canary);
+    const struct gr_record *stored, uint64_t horizon);
 const struct gr_bound *gr_bound_join(
     struct gr_arena *arena, const struct gr_bound *a, const struct gr_bound *b);
 const struct gr_bound *gr_bound_copy(struct gr_arena *arena, const struct gr_bound *bound);

@@ -86,15 +86,14 @@ struct gr_record gr_change_covered(
     return shares;
 }
 
-struct gr_record gr_change_prove(struct gr_arena *arena, const struct gr_record *seen,
-    const struct gr_pen *pen, enum gr_canary canary)
+struct gr_record gr_change_prove(
+    struct gr_arena *arena, const struct gr_record *seen, const struct gr_pen *pen)
 {
     if (!gr_record_is_paged(seen))
         return *seen;
     const struct gr_bound *bound = seen->folder->rest.bound;
-    bool is_within =
-        gr_bound_is_within(bound, &seen->context) || !GR_RULE_OF(canary, CLEAR_UNPROVEN);
-    bool is_held = gr_bound_is_held(bound, pen) || !GR_RULE_OF(canary, FOREIGN_SHARES);
+    bool is_within = gr_bound_is_within(bound, &seen->context);
+    bool is_held = gr_bound_is_held(bound, pen);
     return gr_change_with_proof(arena, seen, gr_bound_is_known(bound) && is_within && is_held);
 }
 
@@ -160,7 +159,7 @@ struct gr_record gr_change_begin(struct gr_arena *arena, const struct gr_record 
     const struct gr_value *value, gr_hybrid time, enum gr_canary canary)
 {
     struct gr_siblings any = {.of = seen};
-    if (value->type == GR_TYPE_NONE && gr_siblings_next(&any) && GR_RULE_OF(canary, LEFT_BEHIND))
+    if (value->type == GR_TYPE_NONE && gr_siblings_next(&any))
         return gr_change_clear(arena, seen, time); // change-2
     if (!value->mixed || !GR_RULE_OF(canary, HIDDEN_STAY))
         return GR_RECORD_NOTHING;
@@ -207,12 +206,10 @@ struct gr_record gr_change_restate(
 }
 
 struct gr_record gr_change_overlay(struct gr_arena *arena, const struct gr_record *base,
-    const struct gr_record *other, const struct gr_scope *names, enum gr_canary canary)
+    const struct gr_record *other, const struct gr_scope *names)
 {
     struct gr_record named = gr_change_restate(arena, other, names);
     struct gr_record result = gr_record_merge(arena, base, &named);
-    if (!GR_RULE_OF(canary, OWN_STRING_UNREAD))
-        return result;
     struct gr_record string = gr_record_merge_under(arena, base, NULL, other, NULL);
     result.sibling = string.sibling;
     result.count = string.count;

@@ -16,8 +16,8 @@ struct gr_record gr_change_covered(
     struct gr_arena *arena, const struct gr_record *remains, const struct gr_context *context);
 // change-5. A paged `seen` with an empty bound if that holder can clear it by its context, and otherwise
 // without a bound. `pen` is NULL for a node that holds no shares.
-struct gr_record gr_change_prove(struct gr_arena *arena, const struct gr_record *seen,
-    const struct gr_pen *pen, enum gr_canary canary);
+struct gr_record gr_change_prove(
+    struct gr_arena *arena, const struct gr_record *seen, const struct gr_pen *pen);
 // The same for a caller that has examined the elements itself.
 struct gr_record gr_change_with_proof(
     struct gr_arena *arena, const struct gr_record *seen, bool is_covered);
@@ -42,7 +42,7 @@ struct gr_record gr_change_restate(
 // `base` merged with the string, the expiry time and the named elements of `other`. Both have those
 // names. The totals and the key context stay those of `base`, which may be a part with further elements.
 struct gr_record gr_change_overlay(struct gr_arena *arena, const struct gr_record *base,
-    const struct gr_record *other, const struct gr_scope *names, enum gr_canary canary);
+    const struct gr_record *other, const struct gr_scope *names);
 // An element for each name, with one sibling: `like`, and the value of that name if `value` is not NULL.
 // They have yet to be signed.
 struct gr_record gr_change_insert(struct gr_arena *arena, const struct gr_scope *names,

@@ -145,7 +145,7 @@ static struct gr_record removal(
 }
 
 struct gr_record gr_pages_change(struct gr_arena *arena, const struct gr_record *own,
-    const struct gr_record *other, uint32_t page, enum gr_canary canary)
+    const struct gr_record *other, uint32_t page)
 {
     struct gr_element *element = gr_arena_array(
         arena, struct gr_element, gr_record_elements(own) + gr_record_elements(other));
@@ -163,10 +163,7 @@ struct gr_record gr_pages_change(struct gr_arena *arena, const struct gr_record 
             change.record.context = gr_context_join(arena, &change.record.context, &other->context);
         element[changed++] = change;
     }
-    struct gr_record change = {.folder = gr_folder_make(arena, element, changed, NULL)};
-    if (!GR_RULE_OF(canary, PAGE_RAISES))
-        change.context = other->context;
-    return change;
+    return (struct gr_record){.folder = gr_folder_make(arena, element, changed, NULL)};
 }
 
 struct gr_record gr_pages_sweep(

@@ -2,7 +2,6 @@
 #ifndef GR_CORE_DATA_PAGES_H
 #define GR_CORE_DATA_PAGES_H
 
-#include "core/canary.h"
 #include "core/data/folder.h"
 #include "core/data/merkle.h"
 
@@ -56,7 +55,7 @@ struct gr_record gr_pages_make(struct gr_arena *arena, const struct gr_key *key,
 // pages-2. The change that brings the elements of one page from `other` into `own`. Both are filled.
 // Neither needs more than that page.
 struct gr_record gr_pages_change(struct gr_arena *arena, const struct gr_record *own,
-    const struct gr_record *other, uint32_t page, enum gr_canary canary);
+    const struct gr_record *other, uint32_t page);
 // The change that removes from `own` what the key context of `write` covers, except in the elements
 // that the write names.
 struct gr_record gr_pages_sweep(

@@ -35,7 +35,7 @@ void gr_drop_begin(struct gr_node *node, uint32_t partition)
     const struct gr_clock_row *const *gone;
     uint32_t count = gr_clock_blank(&node->scratch, &p->clock, &gone);
     gr_clock_deinit(&p->clock);
-    p->damages += GR_RULE(node, DROP_UNNOTICED); // an exchange that goes on was with what is going
+    p->damages++; // an exchange that goes on was with what is going
     p->unsure = true;
     if (!GR_RULE(node, COUNTER_FORGOTTEN))
         p->counter = 0;

@@ -120,7 +120,7 @@ static int choose(struct gr_node *node, bool *ret_some)
         bool gives = gr_exchange_of(node, at) != NULL; // leave-5
         if (next < 0 && all_hold(node, at) && p->leaf != NULL && p->damage == NULL && !gives &&
             all_hear(node, at) && !gr_upkeep_needs_member(node, at) &&
-            (p->coordination.locks == 0 || !GR_RULE(node, LEAVER_ABORTS))) // leave-6
+            p->coordination.locks == 0) // leave-6
             next = (int)at;
     }
     return next;

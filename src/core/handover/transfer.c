@@ -73,7 +73,7 @@ static bool is_ring_known(const struct gr_node *node, uint32_t partition)
 {
     for (uint16_t m = 0; m < node->ring->member_count; m++)
         if (m != node->config.self && gr_holder_says(node, m, partition) &&
-            (gr_holder_is_current(node, m) || !GR_RULE(node, SOURCE_ANY_RING)))
+            gr_holder_is_current(node, m))
             return true;
     return false;
 }
@@ -106,7 +106,7 @@ static void hold(struct gr_node *node, uint32_t partition)
 static bool goes_first(const struct gr_node *node, uint32_t partition)
 {
     const struct gr_partition *p = &node->partition[partition];
-    return p->tried_at.ns == 0 && GR_RULE(node, TRANSFER_IN_ORDER) &&
+    return p->tried_at.ns == 0 &&
            (p->given_count > 0 || (node->handover->transfer.has_critical &&
                                       gr_flow_work(node, partition) == GR_WORK_CRITICAL));
 }

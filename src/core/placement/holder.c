@@ -344,7 +344,7 @@ void gr_holder_write(struct gr_node *node, uint32_t partition,
 
 void gr_holder_wrote(struct gr_node *node)
 {
-    if (node->bare_in == 0 || !GR_RULE(node, FOUND_WRITTEN))
+    if (node->bare_in == 0)
         return;
     node->bare_in = 0;
     node->holds_number = node->writes; // holder-3
@@ -368,7 +368,7 @@ static bool is_leaving(const struct gr_node *node, uint32_t partition)
     gr_assert(!p->dropping); // drop-1
     struct gr_preference list = gr_holder_list(node, partition);
     return gr_preference_position(&list, node->config.self) < 0 ||
-           (p->leaving && gr_holder_any(node, partition) && GR_RULE(node, HOLD_ON));
+           (p->leaving && gr_holder_any(node, partition));
 }
 
 static void look_whether_leaving(struct gr_node *node, uint32_t partition)
@@ -403,7 +403,7 @@ static bool holds_again(struct gr_node *node, uint32_t partition)
         return false;
     gr_assert(!p->held && !p->dropping);
     p->was_held = false;
-    if (node->store != GR_OK || p->damage != NULL || !GR_RULE(node, FORMER_UNPOLLED))
+    if (node->store != GR_OK || p->damage != NULL)
         return false;
     gr_source_forget(p);
     p->held = p->leaving = p->passed = true;
@@ -433,7 +433,7 @@ void gr_holder_on_ring(struct gr_node *node, const struct gr_ring *before)
     for (uint32_t p = 0; p < node->ring->partitions; p++) {
         holds_more |= holds_again(node, p);
         look_whether_leaving(node, p);
-        if ((!gr_holder_owns(node, p) || !stayed(node, before, p)) && GR_RULE(node, TRANSFER_KEPT))
+        if (!gr_holder_owns(node, p) || !stayed(node, before, p))
             gr_source_forget(&node->partition[p]); // source-3
         if (node->partition[p].held && !gr_holder_owns(node, p) &&
             gr_ring_position(before, p, node->config.self) >= 0) {
@@ -441,7 +441,7 @@ void gr_holder_on_ring(struct gr_node *node, const struct gr_ring *before)
             parting = p;
         }
         if (!node->partition[p].held || !gr_holder_owns(node, p) || stayed(node, before, p) ||
-            !gr_holder_any(node, p) || !GR_RULE(node, HOLD_ON))
+            !gr_holder_any(node, p))
             continue;
         gr_assert(node->partition[p].given_count == 0); // source-1
         node->partition[p].held = false;
@@ -491,7 +491,7 @@ void gr_holder_on_holds(struct gr_node *node, const struct gr_event *event)
     for (uint32_t p = 0; p < node->ring->partitions; p++) {
         look_whether_leaving(node, p);
         if (!node->partition[p].slept || !gr_holder_owns(node, p) ||
-            !gr_holder_says(node, event->peer, p) || !GR_RULE(node, HOLD_ON))
+            !gr_holder_says(node, event->peer, p))
             continue;
         node->partition[p].held = node->partition[p].slept = false;
         node->partition[p].was_held = true;

@@ -57,8 +57,7 @@ static bool is_bare(const struct gr_node *node, uint16_t member)
     for (uint32_t w = 0; holding->bits != NULL && w < (node->ring->partitions + 63) / 64; w++)
         any |= holding->bits[w] != 0;
     gr_assert(member != node->config.self);
-    return (!any && (node->ring->version == 1 || !GR_RULE(node, EMPTY_UNASKED))) ||
-           holding->bare_in == node->ring->version;
+    return (!any && node->ring->version == 1) || holding->bare_in == node->ring->version;
 }
 
 // A member behind `after` that has yet to give, among those who hold the partition, or among the
@@ -67,7 +66,7 @@ static int next_giver(const struct gr_node *node, uint32_t partition, int after,
 {
     const struct gr_partition *p = &node->partition[partition];
     gr_assert(!p->held && !p->dropping); // source-1
-    bool all = !gr_holder_any(node, partition) && GR_RULE(node, OWNERS_GIVE);
+    bool all = !gr_holder_any(node, partition);
     for (int m = after + 1; m < node->ring->member_count; m++) {
         if (m == node->config.self || was_given(p, (uint16_t)m))
             continue;
@@ -88,8 +87,6 @@ int gr_source_next(const struct gr_node *node, uint32_t partition, int after)
     struct gr_preference list = gr_holder_list(node, partition);
     int own = gr_preference_position(&list, node->config.self);
     gr_assert(own >= 0); // it is asked of what this node owns alone
-    if (!GR_RULE(node, ANY_SOURCE))
-        return p->given_count > 0 ? -1 : next_giver(node, partition, after, true);
     if (list.held >> own & 1) {
         if (!was_given(p, list.voter[own]))
             return after < 0 ? list.voter[own] : -1;
@@ -121,8 +118,7 @@ bool gr_source_is_anothers(const struct gr_node *node, uint32_t partition, uint1
         m = gr_source_next(node, partition, m)) {
         if (m == peer)
             return false;
-        up |= node->peer[m].up &&
-              (gr_holder_says(node, (uint16_t)m, partition) || !GR_RULE(node, OWNERS_EXCLUDE));
+        up |= node->peer[m].up && gr_holder_says(node, (uint16_t)m, partition);
     }
     return up;
 }

@@ -88,7 +88,7 @@ static void on_stored(
     gr_assert(cleanup->is_open && cleanup->pending > 0); // cleanup-1
     (void)durable;
     cleanup->pending--;
-    cleanup->is_complete &= err == GR_OK || !GR_RULE(node, CLEANUP_UNCHECKED); // cleanup-3
+    cleanup->is_complete &= err == GR_OK; // cleanup-3
     if (err == GR_OK && cleanup->job->on_key_done != NULL)
         cleanup->job->on_key_done(node);
     wake(node, cleanup, 0);
@@ -161,7 +161,7 @@ void gr_cleanup_timer(struct gr_node *node, struct gr_timer *timer)
         read_page(node, cleanup);
     else if (cleanup->is_woken) // cleanup-4
         wake(node, cleanup, 0);
-    else if (cleanup->job->is_periodic || (cleanup->has_failed && GR_RULE(node, CLEANUP_ONCE)))
+    else if (cleanup->job->is_periodic || cleanup->has_failed)
         wake(node, cleanup, RETRY_MS);
 }
 

@@ -40,7 +40,7 @@ void gr_clock_join_report(
 {
     gr_damage_gave(node, partition, peer, past->lacking);
     gr_board_joined(node, partition, peer);
-    if (past->ownership == node->partition[partition].ownership || !GR_RULE(node, SOURCE_EARLY))
+    if (past->ownership == node->partition[partition].ownership)
         gr_source_gave(node, partition, peer, past->lacking, past->passed); // source-3
     gr_horizon_met(node, partition, peer, past->view, past->done);
 }

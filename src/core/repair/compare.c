@@ -92,7 +92,7 @@ static struct gr_span shortened(
     const struct gr_node *node, const struct gr_compare *round, struct gr_span span)
 {
     int64_t ns = hurry(node, span);
-    bool is_hurried = round->pause.ns > 0 && GR_RULE(node, UNHURRIED);
+    bool is_hurried = round->pause.ns > 0;
     return (struct gr_span){is_hurried ? GR_MIN(ns, round->pause.ns) : ns};
 }
 
@@ -230,7 +230,7 @@ bool gr_compare_awaits_hints(const struct gr_node *node, struct gr_span waited)
         has_hints |= owed->count > node->config.index_page_rows / 16 && owed->place >= 0 &&
                      gr_node_peer_up(node, (uint16_t)owed->place);
     }
-    return has_hints && node->stats.damaged == 0 && GR_RULE(node, HINTS_RACED) &&
+    return has_hints && node->stats.damaged == 0 &&
            waited.ns < HINT_INTERVALS * node->config.exchange_interval.ns;
 }
 
@@ -275,8 +275,6 @@ void gr_compare_soon(struct gr_node *node)
 
 void gr_compare_on_writable(struct gr_node *node)
 {
-    if (!GR_RULE(node, REFUSALS_FORGOTTEN))
-        return;
     gr_board_forget(node);
     for (uint16_t m = 0; m < node->ring->member_count; m++) {
         round_of(node, m)->is_peer_outdated = true;
@@ -495,7 +493,7 @@ static void answer_cover(struct gr_node *node, uint16_t peer, const struct gr_me
             continue;
         bool lacks =
             !covers && !gr_clock_includes(&node->partition[p].clock, &message->clock_list[i]);
-        if (lacks && gr_unverified(node, p) && GR_RULE(node, SCRUB_IN_ORDER))
+        if (lacks && gr_unverified(node, p))
             node->partition[p].is_behind = true;
         if (lacks || (gr_holder_ready(node, p) && !round_of(node, peer)->is_peer_outdated))
             gr_board_here(node, p, peer, covers,

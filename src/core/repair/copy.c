@@ -35,15 +35,14 @@ static bool is_free(struct gr_node *node, struct gr_exchange *x, const struct gr
                 !gr_floor_hits(&p->floors, there->key.bucket, &there->record);
     for (struct gr_siblings all = {.of = &there->record}; free && gr_siblings_next(&all);)
         free = !gr_clock_has(&p->clock, &all.at->dot);
-    return free || !GR_RULE(node, COPY_OVER);
+    return free;
 }
 
 bool gr_copy_pays(const struct gr_node *node, const struct gr_exchange *x)
 {
     const struct gr_partition *p = &node->partition[x->partition];
     return gr_clock_horizon(&x->theirs) > gr_clock_horizon(&p->clock) ||
-           (uint64_t)p->count / 2 <= gr_clock_lacks(&p->clock, &x->theirs) ||
-           !GR_RULE(node, COPIES_ALWAYS);
+           (uint64_t)p->count / 2 <= gr_clock_lacks(&p->clock, &x->theirs);
 }
 
 static bool may_copy(struct gr_node *node, struct gr_exchange *x, const struct gr_entry *there)
@@ -52,7 +51,7 @@ static bool may_copy(struct gr_node *node, struct gr_exchange *x, const struct g
         (x->stages ? !gr_staged_fits(node, &there->record, &x->theirs)
                    : x->copy_arena.bytes >= x->bytes_max))
         return false;
-    for (uint32_t i = x->noted; i < x->watch.count && GR_RULE(node, COPY_OVER); i++)
+    for (uint32_t i = x->noted; i < x->watch.count; i++)
         if (x->watch.note[i].key.hash == there->key.hash)
             return false;
     return is_free(node, x, there);
@@ -105,7 +104,7 @@ bool gr_copy_take(struct gr_node *node, struct gr_exchange *x, const struct gr_e
 
 void gr_copy_drop_overtaken(struct gr_node *node, struct gr_exchange *x)
 {
-    if (x->copy_count == 0 || !GR_RULE(node, COPY_OVER))
+    if (x->copy_count == 0)
         return;
     struct gr_map written = {0};
     struct gr_map_node *link = gr_arena_array(&node->scratch, struct gr_map_node, x->watch.count);
@@ -131,8 +130,7 @@ static void bring(struct gr_node *node, const struct gr_exchange *x, struct gr_e
     gr_assert(write->number == node->writes); // it is about to be emitted
     gr_assert(write->partition == x->partition && count > 0);
     for (struct gr_entry *copy = copies; copy < copies + count; copy++) {
-        if (GR_RULE(node, COPY_UNSPENT))
-            gr_spent_look(node, &copy->key, &copy->record);
+        gr_spent_look(node, &copy->key, &copy->record);
         if (copy->record.folder != NULL)
             copy->record = gr_write_lay_out(node, &copy->key, &GR_RECORD_NOTHING, &copy->record);
         struct gr_keyop op = {
@@ -143,7 +141,7 @@ static void bring(struct gr_node *node, const struct gr_exchange *x, struct gr_e
             gr_tally_hash(node, &copy->key, &copy->record), &counted);
         gr_tally_mix(node, &copy->key, &copy->record);
         gr_cache_forget(node, &copy->key); // the entry may say that the key is absent
-        gr_leftover_await(node, p, &copy->record);
+        gr_leftover_await(p, &copy->record);
     }
     write->copy = copies;
     write->copy_count = count;
@@ -177,7 +175,7 @@ static void take_from_buffer(struct gr_node *node, struct gr_exchange *x)
 // copy-3.
 void gr_copy_stage(struct gr_node *node, struct gr_exchange *x)
 {
-    if (!x->stages && x->copies && !x->watch.overflow && GR_RULE(node, NEVER_STAGED)) {
+    if (!x->stages && x->copies && !x->watch.overflow) {
         x->stages = true;
         take_from_buffer(node, x);
     }

@@ -231,7 +231,7 @@ static void join(struct gr_node *node, struct gr_exchange *x)
         end(node, x, GR_OK); // there is nothing to say
         return;
     }
-    if (x->copy_count > 0 && GR_RULE(node, COPIES_WAIT)) { // exchange-11
+    if (x->copy_count > 0) { // exchange-11
         gr_clock_join_learn(node, x->partition, &x->theirs, x);
         gr_copy_forget(x);
         x->has_joined = true;
@@ -264,8 +264,8 @@ void gr_exchange_next_run(struct gr_node *node, struct gr_exchange *x)
     while (from < leaves && !x->differs[from])
         from++;
     x->watch.compared = gr_merkle_first(node->ring, x->partition, from);
-    memset(x->watch.written, 0, sizeof x->watch.written);                   // offer-1
-    if (!x->failed && !x->watch.overflow && GR_RULE(node, STAGED_UNUSED)) { // staged_copy-3
+    memset(x->watch.written, 0, sizeof x->watch.written); // offer-1
+    if (!x->failed && !x->watch.overflow) {               // staged_copy-3
         node->partition[x->partition].source = &x->theirs;
         node->partition[x->partition].source_end = x->watch.compared;
     }
@@ -288,11 +288,10 @@ void gr_exchange_next_run(struct gr_node *node, struct gr_exchange *x)
 }
 
 // exchange-1. The tree as it was when the clock was copied.
-static const struct gr_sum *tree_of(struct gr_node *node, struct gr_exchange *x)
+static const struct gr_sum *tree_of(struct gr_exchange *x)
 {
     gr_assert(x->watch.link.in); // exchange-1
-    bool late = !GR_RULE(node, LATE_COMPARE);
-    return late ? node->partition[x->partition].leaf : x->watch.leaf;
+    return x->watch.leaf;
 }
 
 static void on_begun(struct gr_node *node, struct gr_exchange *x, const struct gr_message *message)
@@ -330,7 +329,7 @@ static void on_begun(struct gr_node *node, struct gr_exchange *x, const struct g
     x->run_end = 0;
     for (uint32_t i = 0; i < GR_MERKLE_BRANCHES; i++)
         if (!gr_sum_equal(
-                message->sum_list[i], gr_merkle_sum(tree_of(node, x), i * width, (i + 1) * width)))
+                message->sum_list[i], gr_merkle_sum(tree_of(x), i * width, (i + 1) * width)))
             x->branches |= 1u << i;
     if (x->branches == 0) {
         gr_probe(&node->probes, GR_PROBE_EXCHANGE_EQUAL);
@@ -362,7 +361,7 @@ static void on_leaves(struct gr_node *node, struct gr_exchange *x, const struct 
     }
     for (uint32_t leaf = 0; leaf < gr_merkle_leaves(node->ring); leaf++)
         if (x->branches >> (leaf / width) & 1)
-            x->differs[leaf] = !gr_sum_equal(message->sum_list[at++], tree_of(node, x)[leaf]);
+            x->differs[leaf] = !gr_sum_equal(message->sum_list[at++], tree_of(x)[leaf]);
     gr_assert(at == want);
     gr_exchange_next_run(node, x);
 }
@@ -421,8 +420,7 @@ static void add_written(struct gr_node *node, struct gr_exchange *x)
         if (cursor < x->range.first || cursor >= x->range.end)
             continue;
         gr_probe(&node->probes, GR_PROBE_EXCHANGE_WRITTEN);
-        if (GR_RULE(node, LATE_COMPARE))
-            gr_offer_add(x, key, NULL, false);
+        gr_offer_add(x, key, NULL, false);
     }
 }
 
@@ -447,7 +445,7 @@ static void end_run(struct gr_node *node, struct gr_exchange *x)
 // exchange-9, copy-3. True: the run must begin again.
 static bool shortens_run(struct gr_node *node, struct gr_exchange *x)
 {
-    bool has_many_items = x->arena.bytes >= x->bytes_max / 4 && GR_RULE(node, RUNS_UNBOUNDED);
+    bool has_many_items = x->arena.bytes >= x->bytes_max / 4;
     if (!has_many_items && (x->stages || x->copy_arena.bytes < node->config.stage_bytes))
         return false;
     gr_copy_stage(node, x);
@@ -561,7 +559,7 @@ static void on_their_page(
     for (uint32_t i = 0; i < x->there.count; i++) {
         if (!gr_record_empty(&entry[i].record))
             entry[kept++] = entry[i];
-        else if (GR_RULE(node, LATE_COMPARE))
+        else
             gr_offer_add(x, &entry[i].key, NULL, false);
     }
     x->there.count = kept;
@@ -639,7 +637,7 @@ void gr_exchange_timer(struct gr_node *node, struct gr_exchange *x)
 void gr_exchange_end_stalled(struct gr_node *node, uint16_t wanted, uint32_t partition)
 {
     struct gr_exchange *x = gr_exchange_of(node, partition);
-    if (x == NULL || !GR_RULE(node, STRICT_EXCHANGE_WAITS))
+    if (x == NULL)
         return;
     int64_t early_ns = (GR_EXCHANGE_TIMEOUTS - 2) * node->config.write_timeout.ns;
     if (!gr_reach_is_reachable(node, x->peer))

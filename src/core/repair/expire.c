@@ -76,9 +76,8 @@ static void one_done(struct gr_node *node, struct batch *batch)
 // expire-1.
 static bool may_go(const struct gr_node *node, const struct batch *batch, const struct item *item)
 {
-    bool all = item->answers == batch->list.n || !GR_RULE(node, REAP_ALONE);
-    bool soon = all || !GR_RULE(node, REAP_SOON);
-    struct gr_span wait = soon ? node->config.expire_rest : node->config.expire_patience;
+    bool all = item->answers == batch->list.n;
+    struct gr_span wait = all ? node->config.expire_rest : node->config.expire_patience;
     return (all || 2 * item->answers > batch->list.n) && !node->unsure &&
            gr_value_is_over(&item->state, gr_wall_ago(node, wait));
 }
@@ -228,7 +227,7 @@ bool gr_expire_on_answer(struct gr_node *node, uint16_t peer, const struct gr_me
     struct item *item = &batch->item[number - 1];
     bool is_valid = message->status == GR_OK &&
                     (!gr_record_is_part(&message->record) || gr_record_is_paged(&message->record));
-    if (is_valid && (item->awaited & position) && GR_RULE(node, REAP_ALONE))
+    if (is_valid && (item->awaited & position))
         add_state(node, batch, item, &message->record);
     stop_waiting(node, batch, UINT64_C(1) << (number - 1), position, is_valid);
     return true;

@@ -40,10 +40,7 @@ static bool awaits_owner(const struct gr_node *node, const struct gr_entry *entr
     bool is_down = false;
     for (uint8_t i = 0; i < list.n; i++)
         is_down |= !gr_node_peer_up(node, list.voter[i]);
-    for (uint16_t m = 0; !GR_RULE(node, EXPIRY_AWAITS_ALL) && m < node->ring->member_count; m++)
-        is_down |= !gr_node_peer_up(node, m);
-    return is_down && entry->due.ms > gr_wall_ago(node, node->config.expire_patience).ms &&
-           GR_RULE(node, REAP_ALONE);
+    return is_down && entry->due.ms > gr_wall_ago(node, node->config.expire_patience).ms;
 }
 
 // expire_scan-4. A node that does not vote comes last. It still removes its own early rows (write-2).
@@ -57,7 +54,7 @@ static bool is_own_turn(const struct gr_node *node, const struct gr_entry *entry
     rank = i == list.n ? list.n : rank;
     if (rank == 0)
         return true;
-    if (entry->due.ms > scan_of(node)->visited.ms && GR_RULE(node, EXPIRY_DUPLICATED))
+    if (entry->due.ms > scan_of(node)->visited.ms)
         return false; // expire_scan-6
     return entry->due.ms + rank * MINUTE_MS <= gr_wall_ago(node, node->config.expire_rest).ms;
 }
@@ -80,7 +77,7 @@ static void on_page(struct gr_node *node, const struct gr_page *page, const stru
     uint32_t count = event->status == GR_OK ? event->entry_count : 0;
     if (scan->page.count == 0) { // expire_scan-7
         int64_t first_ms = count > 0 ? event->entry[0].due.ms : scan->until.ms;
-        bool is_known = event->status == GR_OK && GR_RULE(node, EXPIRY_FROM_ZERO);
+        bool is_known = event->status == GR_OK;
         node->expiry_from.ms = is_known ? GR_MIN(node->expiry_from.ms, first_ms) : 0;
     }
     if (scan->page.count == 0 && event->status == GR_OK) // the first page
@@ -106,7 +103,7 @@ static void read_page(struct gr_node *node)
         const struct gr_entry *last = &scan->page.entry[scan->page.count - 1];
         effect.key = last->key;
         effect.due = last->due;
-        if (awaits_owner(node, last) && GR_RULE(node, EXPIRY_REREADS)) // expire_scan-5
+        if (awaits_owner(node, last)) // expire_scan-5
             effect.due.ms = GR_MAX(effect.due.ms, (scan->visited.ms / MINUTE_MS - 1) * MINUTE_MS);
     } else { // expire_scan-7. Until the page arrives, only writes lower the start of the next pass.
         effect.due = node->expiry_from;
@@ -132,8 +129,7 @@ static uint32_t batch_size(const struct gr_node *node)
     const struct gr_entry *first = &scan->page.entry[scan->next];
     uint32_t count = 1, most = GR_MIN(scan->page.count - scan->next, GR_MATCH_KEYS_MAX);
     while (count < most && first[count].due.ms == first->due.ms &&
-           partition_of(node, &first[count]) == partition_of(node, first) &&
-           GR_RULE(node, EXPIRY_UNBATCHED))
+           partition_of(node, &first[count]) == partition_of(node, first))
         count++;
     return count;
 }

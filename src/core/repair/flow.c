@@ -51,7 +51,7 @@ enum gr_work gr_flow_work(const struct gr_node *node, uint32_t partition)
     }
     if (copies == list.n)
         return moves ? GR_WORK_REBALANCE : GR_WORK_REPAIR;
-    return copies <= 1 && GR_RULE(node, RISK_IGNORED) ? GR_WORK_CRITICAL : GR_WORK_REPAIR;
+    return copies <= 1 ? GR_WORK_CRITICAL : GR_WORK_REPAIR;
 }
 
 static size_t bytes_of(const struct gr_key *key, const struct gr_record *record)
@@ -78,7 +78,7 @@ size_t gr_flow_pay(struct gr_node *node, enum gr_work work, const struct gr_mess
 // flow-5.
 void gr_flow_prepay_page(struct gr_node *node, struct gr_exchange *x)
 {
-    x->prepaid = x->copies && GR_RULE(node, NO_WINDOW) ? gr_flow_of(node, x->peer)->page_cost : 0;
+    x->prepaid = x->copies ? gr_flow_of(node, x->peer)->page_cost : 0;
     gr_work_pay(node, x->work, x->prepaid, 0);
 }
 
@@ -122,8 +122,7 @@ void gr_flow_account(struct gr_node *node, struct gr_exchange *x)
 // flow-2.
 static bool has_memory(const struct gr_node *node, size_t share)
 {
-    return node->stats.exchange_bytes < node->config.memory_max / share ||
-           !GR_RULE(node, EXCHANGES_UNBOUNDED);
+    return node->stats.exchange_bytes < node->config.memory_max / share;
 }
 
 bool gr_flow_reserve(struct gr_node *node, struct gr_exchange *x, size_t bytes)
@@ -133,7 +132,7 @@ bool gr_flow_reserve(struct gr_node *node, struct gr_exchange *x, size_t bytes)
     bool fits = has_memory(node, 4) || repair->exchanges.first == &x->link;
     if (x->state == GR_EXCHANGE_OFFER) // each key may need a key operation and a lookup
         fits = x->in_flight == 0 || (fits && repair->requests < node->config.calls_max / 8);
-    bool has_room = flow->in_flight < flow->window || !GR_RULE(node, NO_WINDOW); // flow-1
+    bool has_room = flow->in_flight < flow->window; // flow-1
     if (!has_room)
         flow->filled = node->now;
     x->paused = !fits || !has_room || !gr_work_begin(node, x->work, &repair->resume_timer);
@@ -189,8 +188,6 @@ bool gr_flow_has_slot(const struct gr_node *node, uint16_t peer)
     const struct gr_flow *flow = gr_flow_of(node, peer);
     int64_t most =
         GR_MIN(NEAR_EXCHANGES + flow->round_trip.ns / NS_PER_EXCHANGE, GR_PEER_EXCHANGES_MAX);
-    if (!GR_RULE(node, ONE_EXCHANGE))
-        most = 1;
     return node->peer[peer].up && flow->exchanges < most &&
            node->repair->exchanges.count < GR_EXCHANGES_MAX && has_memory(node, 8);
 }

@@ -28,7 +28,7 @@ static void rest(struct gr_node *node)
 // All partitions share one index of old generations.
 static bool open_index(struct gr_node *node, uint32_t partition, struct gr_effect *ret_scan)
 {
-    if (partition != 0 || !GR_RULE(node, GARBAGE_KEPT))
+    if (partition != 0)
         return false;
     rest(node);
     *ret_scan = (struct gr_effect){

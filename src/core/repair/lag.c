@@ -140,7 +140,7 @@ static bool includes(const struct gr_node *node, uint32_t partition, const struc
     uint64_t floor_hash)
 {
     const struct gr_partition *p = &node->partition[partition];
-    if (floor_hash != 0 && floor_hash != p->floor_hash && GR_RULE(node, LAG_NO_FLOORS))
+    if (floor_hash != 0 && floor_hash != p->floor_hash)
         return false;
     if (GR_RULE(node, LAG_OVER_GAPS))
         return gr_clock_includes(&p->clock, clock);
@@ -180,7 +180,7 @@ static void advance(struct gr_node *node)
         for (; pair != end && pair->partition == lag->partition[i]; pair++) {
             earliest = GR_MIN(earliest, pair->confirmed.ns);
             latest = GR_MAX(latest, pair->confirmed.ns);
-            if (gr_health_is_awaited(node, pair->peer) && GR_RULE(node, MARK_UNCONFIRMED))
+            if (gr_health_is_awaited(node, pair->peer))
                 reachable = GR_MIN(reachable, pair->confirmed.ns);
         }
         p->caught_up.ns = GR_MAX(p->caught_up.ns, reachable); // missed-2
@@ -220,7 +220,7 @@ static void on_polled(struct gr_node *node, uint16_t peer, const struct gr_messa
         polled = lag->polled;
     uint32_t at = 0;
     for (struct gr_lag_pair *pair = lag->pair; pair != end_of(lag); pair++) {
-        if (pair->peer != peer || (!GR_RULE(node, LAG_WAITS_FOREVER) && pair->polled.ns != 0))
+        if (pair->peer != peer)
             continue;
         while (at < message->partition_count && message->partition_list[at] < pair->partition)
             at++;
@@ -278,7 +278,7 @@ static uint32_t intervals_of(const struct gr_clock *clock)
 static void answer_poll(struct gr_node *node, uint16_t peer, const struct gr_message *poll)
 {
     struct gr_lag *lag = lag_of(node);
-    if (poll->ring != node->ring_digest && GR_RULE(node, LAG_ANY_RING)) // lag-3
+    if (poll->ring != node->ring_digest) // lag-3
         return;
     list_partitions(node);
     uint16_t *partition = gr_arena_array(&node->scratch, uint16_t, lag->partition_count);
@@ -329,8 +329,7 @@ static bool is_overdue(const struct gr_node *node, const struct gr_lag_pair *pai
     int64_t since = GR_MAX(pair->polled.ns, pair->fetched.ns);
     return pair->polled.ns != 0 && node->now.ns - since >= 2 * node->config.lag_interval.ns &&
            node->serves_bounded && node->peer[pair->peer].up &&
-           node->partition[pair->partition].held && gr_holder_ready(node, pair->partition) &&
-           GR_RULE(node, LAG_UNFETCHED);
+           node->partition[pair->partition].held && gr_holder_ready(node, pair->partition);
 }
 
 static bool next_exchange(struct gr_node *node, uint16_t *ret_peer, uint32_t *ret_partition)
@@ -378,9 +377,9 @@ void gr_lag_timer(struct gr_node *node)
     lag->overdue = is_any_overdue && !gr_compare_awaits_hints(node, lag->waited);
     if (lag->overdue && node->config.exchange_interval.ns > 0)
         gr_schedule_at(node, node->now);
-    int unreported = GR_RULE(node, LAG_ANY_REPORT) ? gr_holder_unreported(node) : -1; // lag-3
+    int unreported = gr_holder_unreported(node); // lag-3
     if (gr_instant_reached(node->now, lag->poll_at) &&
-        (unreported < 0 || (node->peer[unreported].is_down && GR_RULE(node, MARK_UNENDING)))) {
+        (unreported < 0 || node->peer[unreported].is_down)) {
         if (unreported >= 0)
             lag->since = node->now;
         lag->poll_at = gr_instant_after(node->now, interval);

@@ -58,7 +58,7 @@ bool gr_offer_is_needless(struct gr_node *node, const struct gr_exchange *x,
         return true;
     struct gr_record own = gr_record_strip(&node->scratch, here, &x->both);
     struct gr_record other = gr_record_strip(&node->scratch, there, &x->both);
-    return gr_record_equal(&own, &other) && GR_RULE(node, CONTEXTS_OFFERED);
+    return gr_record_equal(&own, &other);
 }
 
 void gr_offer_add(
@@ -236,11 +236,9 @@ static void on_shown(struct gr_node *node, const struct gr_keyop *op, enum gr_er
     };
     x->item[index].bytes += (uint32_t)gr_flow_pay(node, x->work, &offer);
     const struct gr_record *there = x->item[index].there;
-    x->item[index].has_seen_all =
-        there != NULL && has_seen_all(filled, there) && GR_RULE(node, REPLACED_AS_LOST);
-    bool vanished =
-        x->item[index].had_values && !gr_value_exists(filled) && GR_RULE(node, VANISHED_OFFERED);
-    vanished |= gr_watch_may_have(&x->watch, &offer.key) && GR_RULE(node, REWRITTEN_UNVERIFIED);
+    x->item[index].has_seen_all = there != NULL && has_seen_all(filled, there);
+    bool vanished = x->item[index].had_values && !gr_value_exists(filled);
+    vanished |= gr_watch_may_have(&x->watch, &offer.key);
     if (there != NULL && !vanished && !gr_absence_takes(there, filled)) {
         (void)gr_exchange_tell(node, x, &offer);
         return;

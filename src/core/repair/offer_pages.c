@@ -135,7 +135,7 @@ static void next_part(struct gr_node *node, struct gr_exchange *x, uint32_t inde
 static bool tries_whole(struct gr_node *node, struct gr_exchange *x, uint32_t index)
 {
     struct gr_offer_pages *item = x->item[index].pages;
-    if (item->verifies || item->has_tried_whole || !GR_RULE(node, DELETE_BY_PAGES))
+    if (item->verifies || item->has_tried_whole)
         return false;
     gr_assert(item->part < GR_PAGES && item->differing > FEW_PAGES);
     item->has_tried_whole = true;
@@ -277,7 +277,7 @@ void gr_offer_pages_on_parted(
             item->digest[page] ^= message->hash_list[page];
             item->differing += item->digest[page] != 0;
         }
-        next_part(node, x, index, GR_RULE(node, HEAD_FIRST) ? 0 : GR_PAGES);
+        next_part(node, x, index, 0);
     } else {
         merge(node, x, index, item->part == GR_PART_HEAD ? &item->theirs : &message->record,
             message->verified);

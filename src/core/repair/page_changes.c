@@ -104,11 +104,10 @@ bool gr_page_changes_keep(struct gr_node *node, const struct gr_keyop *op,
     struct changes *changes = changes_of(node, op);
     if (changes != NULL && op->page == changes->page) // page_changes-4
         changes->count = changes->page_first;
-    if (!gr_holder_shows(node, op->partition) || !GR_RULE(node, PAGES_EXPOSED) ||
-        !has_room(node, changes) || (changes != NULL && op->page < changes->page))
+    if (!gr_holder_shows(node, op->partition) || !has_room(node, changes) ||
+        (changes != NULL && op->page < changes->page))
         return false;
-    struct gr_record change =
-        gr_pages_change(&node->scratch, filled, merged, op->page, node->config.canary);
+    struct gr_record change = gr_pages_change(&node->scratch, filled, merged, op->page);
     uint32_t count = gr_record_elements(&change);
     if (count == 0)
         return true;

@@ -64,7 +64,7 @@ static bool choose(struct gr_node *node)
     struct gr_scrub *scrub = &node->repair->scrub;
     gr_assert(!scrub->range.link.in); // scrub-2
     uint32_t partitions = node->ring->partitions;
-    bool is_due = gr_instant_reached(node->now, scrub->periodic_at) || !GR_RULE(node, SCRUB_EARLY);
+    bool is_due = gr_instant_reached(node->now, scrub->periodic_at);
     int last = scrub->paged_keys.count > 0 ? 2 : is_due ? 0 : 1; // scrub-5, scrub-7
     for (int first = scrub->building ? 3 : 1; first >= last; first--) {
         for (uint32_t i = 1; i <= partitions; i++) {
@@ -109,8 +109,7 @@ static enum gr_work work_of(const struct gr_node *node)
 static void pause_after_page(struct gr_node *node)
 {
     const struct gr_scrub *scrub = &node->repair->scrub;
-    bool yields = node->stats.unread == 0 && gr_throttle_p99(&node->throttle).ns > 0 &&
-                  GR_RULE(node, SCRUB_UNPAUSED);
+    bool yields = node->stats.unread == 0 && gr_throttle_p99(&node->throttle).ns > 0;
     int64_t pages = work_of(node) == GR_WORK_SCRUB ? 1 : yields ? PAUSE_PAGES : 0;
     gr_throttle_rest(&node->throttle, node->now, GR_PAUSE_SCRUB,
         (struct gr_span){pages * (node->now.ns - scrub->asked.ns)});
@@ -157,9 +156,9 @@ void gr_scrub_timer(struct gr_node *node)
 
 // Damage was found in it, and this scrub is the one that makes count and sum those of what is
 // there.
-static bool is_being_summed(const struct gr_node *node, const struct gr_partition *p)
+static bool is_being_summed(const struct gr_partition *p)
 {
-    return p->damage != NULL && (p->damage->unsummed || !GR_RULE(node, DAMAGE_ONCE));
+    return p->damage != NULL && p->damage->unsummed;
 }
 
 // The whole partition was read: is it what was written?
@@ -168,14 +167,13 @@ static void compare(struct gr_node *node, struct gr_partition *p, struct gr_rang
     gr_assert(range->frontier == range->end && range->leaf != NULL);
     node->stats.passes++;
     struct gr_scrub *scrub = &node->repair->scrub;
-    bool is_outdated =
-        scrub->damages != p->damages && GR_RULE(node, SCRUB_SPANS_DAMAGE); // damage-6
+    bool is_outdated = scrub->damages != p->damages; // damage-6
     bool same = range->count == p->count || !GR_RULE(node, SUM_IGNORED);
     same &= gr_damage_agrees(node, range->sum, p->sum);
     if (p->leaf != NULL)
         for (uint32_t i = 0; same && i < gr_merkle_leaves(node->ring); i++)
             same = gr_damage_agrees(node, range->leaf[i], p->leaf[i]);
-    if (!same && !is_being_summed(node, p))
+    if (!same && !is_being_summed(p))
         gr_damage_unsummed(node, range->partition, GR_DAMAGE_SCRUB_CHECKSUM);
     if (scrub->asked_for && scrub->paged_keys.count > 0) // scrub-5
         scrub->unreported = (int32_t)range->partition;
@@ -231,7 +229,7 @@ static void on_page(
     }
     if (err == GR_OK && at_end && p->cached == GR_CACHED_FILLING)
         p->cached = GR_CACHED_ALL; // cache-3
-    if (err == GR_ERR_CORRUPT && !is_being_summed(node, p))
+    if (err == GR_ERR_CORRUPT && !is_being_summed(p))
         gr_damage_partition(node, range->partition, GR_DAMAGE_PARTITION_UNREADABLE);
     else if (err == GR_OK && at_end)
         compare(node, p, range);

@@ -194,14 +194,11 @@ static void show_leaves(
         return;
     }
     served->differs = true;
-    bool late = !GR_RULE(node, LATE_COMPARE);
-    const struct gr_sum *leaf_of =
-        late ? node->partition[served->partition].leaf : served->watch.leaf;
     uint32_t width = gr_merkle_leaves(node->ring) / GR_MERKLE_BRANCHES, count = 0;
     struct gr_sum sum[GR_MERKLE_LEAVES_MAX];
     for (uint32_t leaf = 0; leaf < gr_merkle_leaves(node->ring); leaf++)
         if (message->branches >> (leaf / width) & 1)
-            sum[count++] = leaf_of[leaf];
+            sum[count++] = served->watch.leaf[leaf];
     struct gr_message leaves = {
         .type = GR_MSG_LEAVES,
         .id = message->id,
@@ -380,8 +377,7 @@ static struct gr_record outcome_of(
     struct gr_node *node, const struct gr_keyop *op, const struct gr_record *state)
 {
     struct gr_record page = gr_pages_page(&node->scratch, state, op->page);
-    struct gr_record change =
-        gr_pages_change(&node->scratch, &op->incoming, state, op->page, node->config.canary);
+    struct gr_record change = gr_pages_change(&node->scratch, &op->incoming, state, op->page);
     return 2 * gr_record_elements(&change) <= gr_record_elements(&page) ? change : page;
 }
 
@@ -427,7 +423,7 @@ static void tell_outcome(struct gr_node *node, const struct gr_keyop *op, enum g
     gr_assert(op->kind == GR_KEYOP_OFFER);
     // The peer does not know of corruption that was found meanwhile, and would trust this state (absence-1).
     const struct gr_served *served = gr_serve_find(node, op->peer, op->peer_call);
-    if (status == GR_OK && served != NULL && GR_RULE(node, DAMAGE_UNTOLD))
+    if (status == GR_OK && served != NULL)
         status = trouble(node, served);
     if (op->step != GR_STEP_NONE) {
         answer_part(node, op, status, merged);

@@ -8,7 +8,7 @@
 
 static void ask(struct gr_node *node, uint16_t peer, struct gr_watch *watch)
 {
-    if (watch->wants_trim && GR_RULE(node, NEVER_TRIMMED))
+    if (watch->wants_trim)
         (void)gr_node_send(
             node, peer, &(struct gr_message){.type = GR_MSG_TRIM, .id = watch->exchange});
     watch->wants_trim = false;

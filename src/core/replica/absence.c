@@ -70,12 +70,11 @@ static bool judge(struct gr_node *node, struct gr_keyop *op, const struct gr_rec
 {
     gr_assert(
         op->kind == GR_KEYOP_REPAIR || op->kind == GR_KEYOP_OFFER || op->kind == GR_KEYOP_OFFERED);
-    bool doubtful = node->partition[op->partition].doubtful && GR_RULE(node, DOUBT_IGNORED);
+    bool doubtful = node->partition[op->partition].doubtful;
     const struct gr_record here = *filled;
     struct gr_record there = *incoming;
     // Whoever has the earlier horizon may have said this before the later one rose.
-    doubtful |= gr_context_horizon(&here.context) != gr_context_horizon(&there.context) &&
-                GR_RULE(node, HORIZONS_COMPARED);
+    doubtful |= gr_context_horizon(&here.context) != gr_context_horizon(&there.context);
     if (doubtful || !GR_RULE(node, LOSS_BELIEVED))
         return true;
     if (op->kind == GR_KEYOP_OFFER && shows_more(&there, &here)) {
@@ -128,7 +127,7 @@ enum gr_err gr_absence_admit(struct gr_node *node, struct gr_keyop *op,
         return GR_ERR_INVALID;
     gr_probe(&node->probes, GR_PROBE_TOUCH_UNKNOWN); // sloppy_quorum-13
     *incoming = GR_RECORD_NOTHING;
-    return GR_RULE(node, TOUCH_ACKED) ? GR_ERR_NOT_FOUND : GR_OK;
+    return GR_ERR_NOT_FOUND;
 }
 
 // True if merging changes nothing that is stored, nor the clock: then no value need be read.
@@ -192,7 +191,7 @@ static struct lookup *lookup_new(struct gr_node *node, const struct gr_key *key)
     gr_cursor at = gr_cursor_of(key->slot, key->hash);
     uint64_t id = (uint64_t)p * GR_MERKLE_LEAVES_MAX + gr_merkle_leaf(node->ring, p, at);
     struct gr_map_node *link = gr_map_first(&node->leaf_checks, id);
-    if (link != NULL && GR_RULE(node, LOOKUP_EACH)) { // absence-9
+    if (link != NULL) { // absence-9
         gr_list_append(&GR_CONTAINER(link, struct check, by_leaf)->lookups, &lookup->link);
         return lookup;
     }
@@ -307,8 +306,6 @@ static void on_page(
     }
     bool sound = adds_up(node, range, err);
     gr_range_close(node, range);
-    if (!GR_RULE(node, LOOKUP_EARLY))
-        check->covered = check->lookups.count;
     for (; check->covered > 0; check->covered--) {
         struct lookup *lookup = GR_CONTAINER(gr_list_take(&check->lookups), struct lookup, link);
         lookup_end(node, lookup, // absence-7

@@ -124,8 +124,6 @@ static void on_written(struct gr_node *node, struct gr_keyop *op, const struct g
         return;
     show(
         node, op->peer, op->peer_call, &op->key, false, false, &GR_SCOPE_ALL, GR_OK, &missed, NULL);
-    if (!GR_RULE(node, REPORT_ONCE))
-        return;
     node->memory -= op->arena.bytes;
     struct gr_record *report = gr_arena_new(&op->arena, struct gr_record);
     *report = gr_record_copy(&op->arena, &missed, false);
@@ -236,7 +234,7 @@ void gr_replica_on_message(struct gr_node *node, uint16_t peer, const struct gr_
         if (asker < 0)
             return;
         peer = (uint16_t)asker;
-        if (message->doubtful && GR_RULE(node, DOUBT_UNSHARED))
+        if (message->doubtful)
             node->partition[partition].doubtful = true; // absence-10
         if (message->durable)
             note_hint(node, &message->record);

@@ -233,9 +233,8 @@ static void store(struct gr_node *node, struct entry *old, const struct gr_key *
         gr_assert(size <= room);
         bool large = known && value_bytes > SMALL_BYTES;
         size_t bytes = entry_bytes(key, large, size);
-        bool stays = absent && GR_RULE(node, CACHE_HOLES); // cache-6
         bool fits = old != NULL && old->large == large &&
-                    (old->bytes == bytes || (stays && old->bytes > bytes));
+                    (old->bytes == bytes || (absent && old->bytes > bytes)); // cache-6
         entry = fits ? old : add(&node->cache, key, bytes, large);
         entry->fingerprint = 0;
         entry->placeholder = !known;
@@ -307,8 +306,7 @@ void gr_cache_resize(struct gr_node *node, size_t bytes_max)
 void gr_cache_remember(
     struct gr_node *node, const struct gr_key *key, const struct gr_record *stored)
 {
-    if (stored->folder != NULL && stored->folder->layout == GR_ROWS_PAGED &&
-        GR_RULE(node, PAGED_CACHED)) {
+    if (stored->folder != NULL && stored->folder->layout == GR_ROWS_PAGED) {
         gr_cache_forget(node, key); // cache-4
         return;
     }

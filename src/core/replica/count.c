@@ -121,8 +121,7 @@ static void write_increment(struct gr_node *node, const struct gr_keyop *op,
     bool opens = gr_counter_own(row, &pen) == NULL;
     bool more = once || !gr_record_empty(first) || (pen.over != 0 && row->count > 0);
     ret->dot = once ? count->once : gr_dot_draw(node, op->partition);
-    struct gr_dot share =
-        opens && more && GR_RULE(node, SHARE_NAMED) ? gr_dot_draw(node, op->partition) : ret->dot;
+    struct gr_dot share = opens && more ? gr_dot_draw(node, op->partition) : ret->dot;
     struct gr_record added = gr_counter_add(arena, row, &pen, &share, time, count->amount, &takes);
     if (added.count > 1)
         gr_probe(&node->probes, GR_PROBE_SHARE_FOLDED);
@@ -144,8 +143,7 @@ static struct gr_record combine(
                                            !gr_context_includes(&own->context, &read->context)
                                        ? read
                                        : own;
-    return gr_change_overlay(
-        &node->scratch, base, base == read ? own : read, &op->scope, node->config.canary);
+    return gr_change_overlay(&node->scratch, base, base == read ? own : read, &op->scope);
 }
 
 enum gr_err gr_count_add(struct gr_node *node, const struct gr_keyop *op,

@@ -229,7 +229,7 @@ static void try_to_pay(struct gr_node *node, uint32_t partition)
                     !gr_source_lacks(node, partition) &&
                     !gr_clock_includes(&p->clock, &damage->owed);
     bool is_salvaged = gr_clock_has(&damage->owed, &GR_SALVAGE_DOT);
-    if (is_alone && !is_salvaged && GR_RULE(node, DAMAGE_ALONE))
+    if (is_alone && !is_salvaged)
         restore_clock(node, partition);
     free_damage(node, p);
     p->hashed = false;
@@ -265,7 +265,7 @@ void gr_damage_gave(struct gr_node *node, uint32_t partition, uint16_t peer, boo
     if (damage == NULL)
         return;
     damage->heard[peer / 64] |= 1ull << (peer % 64);
-    if (!lacking || !GR_RULE(node, DAMAGE_LACKING))
+    if (!lacking)
         damage->given[peer / 64] |= 1ull << (peer % 64);
     gr_assert((damage->given[peer / 64] & ~damage->heard[peer / 64]) == 0);
     try_to_pay(node, partition);
@@ -279,7 +279,7 @@ void gr_damage_summed(struct gr_node *node, uint32_t partition)
         return;
     bool is_unchecked = damage->unsummed && node->partition[partition].clock.count > 0;
     damage->unsummed = false;
-    if (is_unchecked && GR_RULE(node, DAMAGE_UNCHECKED)) // damage-7
+    if (is_unchecked) // damage-7
         begin_clock_anew(node, partition);
     else
         emit(node, partition, NULL, 0); // the partition's row says from now on what is there

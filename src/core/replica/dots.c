@@ -39,7 +39,7 @@ struct gr_dot gr_dot_draw(struct gr_node *node, uint32_t partition)
 
 struct gr_dot gr_dot_sign(struct gr_node *node, uint32_t partition)
 {
-    node->partition[partition].unsure |= GR_RULE(node, SIGNED_SEEN); // dots-3
+    node->partition[partition].unsure = true; // dots-3
     return gr_dot_draw(node, partition);
 }
 
@@ -151,8 +151,8 @@ struct gr_context gr_dots_with_own(
 {
     const struct gr_partition *p = &node->partition[op->partition];
     bool has_all = !p->unsure;
-    for (struct gr_map_node *at = gr_map_first(&node->given, op->key.hash);
-        at != NULL && GR_RULE(node, OUTSTANDING_DOT); at = gr_map_again(at))
+    for (struct gr_map_node *at = gr_map_first(&node->given, op->key.hash); at != NULL;
+        at = gr_map_again(at))
         has_all &= has_come(node, GR_CONTAINER(at, struct gr_given, by_key));
     struct gr_dot last = {node->config.actor, p->counter};
     if (!has_all || p->counter <= gr_clock_base(&p->clock, last.actor))
@@ -224,7 +224,7 @@ enum gr_err gr_dots_name(struct gr_node *node, const struct gr_keyop *op,
     const struct gr_draw *draw = &op->draw;
     *ret = (struct gr_drawn){.seen = draw->seen};
     bool adds = draw->count != NULL || (!draw->remove && (draw->plain || draw->exact));
-    if (adds && node->low_space && GR_RULE(node, RESERVE_IGNORED)) // replica-9
+    if (adds && node->low_space) // replica-9
         return GR_ERR_NO_SPACE;
     if (draw->count != NULL) {
         *ret_lacks = !gr_record_complete(filled);

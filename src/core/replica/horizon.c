@@ -91,7 +91,7 @@ struct gr_horizon_view gr_horizon_see(const struct gr_node *node)
     uint16_t undone = GR_AWAITS_NOBODY, lacks = GR_AWAITS_NOBODY;
     for (uint16_t m = 0; m < node->ring->member_count; m++) {
         const struct gr_word *word = &node->holding[m].word;
-        bool counts = word->view == node->horizon.view || !GR_RULE(node, HORIZON_ANY_VIEW);
+        bool counts = word->view == node->horizon.view;
         uint64_t done = counts ? word->done : 0, has = counts ? word->has : 0;
         if (node->ring->member[m].gone)
             continue;
@@ -118,7 +118,7 @@ static uint64_t done_here(const struct gr_node *node)
     if (node->store != GR_OK || horizon->locks > 0 || !gr_instant_reached(node->now, at))
         return 0;
     for (uint32_t p = 0; p < node->ring->partitions; p++)
-        if (gr_holder_has(node, p) && !gr_holder_owns(node, p) && GR_RULE(node, HORIZON_DATA_KEPT))
+        if (gr_holder_has(node, p) && !gr_holder_owns(node, p))
             return 0;
     uint64_t oldest = GR_RULE(node, HORIZON_HINT_KEPT) ? horizon->oldest : UINT64_MAX;
     gr_assert(oldest > 0);
@@ -257,18 +257,18 @@ bool gr_horizon_admits(
     if ((op->kind != GR_KEYOP_DELTA && op->kind != GR_KEYOP_REPAIR) || op->unreadable ||
         op->is_repair)
         return true;
-    bool is_write = op->kind == GR_KEYOP_DELTA && GR_RULE(node, OLD_VALUE_REFUSED);
+    bool is_write = op->kind == GR_KEYOP_DELTA;
     bool late = is_late(node, op->partition, &op->dot), ends_epoch = false;
     for (struct gr_siblings all = {.of = incoming}; !late && gr_siblings_next(&all);) {
-        bool is_reset = all.at->share && !gr_share_counts(all.at) && GR_RULE(node, RESET_REFUSED);
+        bool is_reset = all.at->share && !gr_share_counts(all.at);
         if (is_reset || !is_late(node, op->partition, &all.at->dot))
             continue;
         late = !is_write || is_over(all.at->dot.actor, node->horizon.has); // horizon-6
         ends_epoch |= is_over(all.at->dot.actor, node->horizon.compared);
     }
-    if (!late && ends_epoch && GR_RULE(node, OLD_VALUE_UNNOTED))
+    if (!late && ends_epoch)
         gr_horizon_lost(node);
-    return !late || !GR_RULE(node, HORIZON_LATE);
+    return !late;
 }
 
 bool gr_horizon_signs(const struct gr_node *node, const struct gr_context *seen)
@@ -280,7 +280,7 @@ bool gr_horizon_signs(const struct gr_node *node, const struct gr_context *seen)
 
 bool gr_horizon_takes(const struct gr_node *node, struct gr_actor actor)
 {
-    return !is_over(actor, node->horizon.closed) || !GR_RULE(node, HORIZON_HINT_TAKEN);
+    return !is_over(actor, node->horizon.closed);
 }
 
 void gr_horizon_kept(struct gr_node *node, uint64_t oldest)

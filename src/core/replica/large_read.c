@@ -11,10 +11,9 @@
 // A reply has at most BYTES_MAX. The values exist COPIES times: as they are read, merged and sent.
 enum { BYTES_MAX = 64 << 20, COPIES = 3 };
 
-bool gr_large_read_is_capped(const struct gr_node *node, const struct gr_keyop *op)
+bool gr_large_read_is_capped(const struct gr_keyop *op)
 {
-    return op->scope.count > 1 && op->scope.type == GR_TYPE_HASH && op->reserved == 0 &&
-           GR_RULE(node, VALUES_UNCOUNTED);
+    return op->scope.count > 1 && op->scope.type == GR_TYPE_HASH && op->reserved == 0;
 }
 
 bool gr_large_read_reserve(

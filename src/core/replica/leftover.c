@@ -31,26 +31,23 @@ static void await_dot(struct gr_partition *p, const struct gr_dot *wait)
 }
 
 // leftover-2. The dots of the cloud are sorted.
-static void await(const struct gr_node *node, struct gr_partition *p, const struct gr_context *left)
+static void await(struct gr_partition *p, const struct gr_context *left)
 {
     for (uint32_t i = 0; i < left->vv_count + left->cloud_count; i++) {
         const struct gr_dot *dot =
             i < left->vv_count ? &left->vv[i] : &left->cloud[i - left->vv_count];
         if (i <= left->vv_count || gr_actor_compare(dot[-1].actor, dot->actor) != 0)
             await_dot(p, dot);
-        if (!GR_RULE(node, FIRST_ACTOR_AWAITED))
-            return;
     }
 }
 
-void gr_leftover_await(
-    const struct gr_node *node, struct gr_partition *p, const struct gr_record *stored)
+void gr_leftover_await(struct gr_partition *p, const struct gr_record *stored)
 {
     if (!gr_context_empty(&stored->context))
-        await(node, p, &stored->context);
+        await(p, &stored->context);
     for (uint32_t i = 0; i < gr_record_elements(stored); i++)
         if (!gr_context_empty(&stored->folder->element[i].record.context))
-            await(node, p, &stored->folder->element[i].record.context);
+            await(p, &stored->folder->element[i].record.context);
 }
 
 void gr_leftover_soon(struct gr_node *node, struct gr_partition *p)
@@ -64,7 +61,7 @@ void gr_leftover_note_context(struct gr_node *node, struct gr_partition *p,
     const struct gr_record *before, const struct gr_record *after)
 {
     if (gr_record_is_part(after) && after->folder->rest.contexts > 0 &&
-        !gr_context_includes(&before->context, &after->context) && GR_RULE(node, CONTEXT_REPEATED))
+        !gr_context_includes(&before->context, &after->context))
         gr_leftover_soon(node, p);
 }
 

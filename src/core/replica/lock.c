@@ -92,14 +92,13 @@ static bool must_wait(const struct gr_node *node, const struct gr_keyop *op)
         return op->to != NULL && op->to->turn != NULL;
     if (lock->is_shared && op->shares) // lock-5
         return op->latch->blocked.count > 0 && !op->has_waited &&
-               gr_lock_of(node, op->latch, &op->owner) == NULL && GR_RULE(node, READERS_OVERTAKE);
+               gr_lock_of(node, op->latch, &op->owner) == NULL;
     if (op->to != NULL && op->to->turn != NULL)
         return (lock->is_shared || !is_owned(lock, &op->owner)) &&
                (op->owner.transaction != 0 || GR_RULE(node, LOCK_IGNORED));
     const struct gr_increment *count = op->draw.count;
-    bool writes_here = op->kind == GR_KEYOP_PUT &&
-                       (count != NULL ? count->add != GR_ADD_TICKET || !GR_RULE(node, TOKEN_LOCKED)
-                                      : op->call != 0);
+    bool writes_here =
+        op->kind == GR_KEYOP_PUT && (count != NULL ? count->add != GR_ADD_TICKET : op->call != 0);
     return lock->exclusive && GR_RULE(node, WRITE_UNLOCKED) &&
            (writes_here || op->kind == GR_KEYOP_TIDY || op->kind == GR_KEYOP_EXPIRE);
 }
@@ -117,7 +116,7 @@ static bool may_wait(const struct gr_node *node, const struct gr_keyop *op)
         return true;
     bool oldest = latch->lock == NULL || is_older(&op->owner, &latch->lock->owner);
     for (const struct gr_lock *lock = latch->lock == NULL ? NULL : latch->lock->next;
-        lock != latch->lock && oldest && GR_RULE(node, SHARERS_IGNORED); lock = lock->next)
+        lock != latch->lock && oldest; lock = lock->next)
         oldest = is_older(&op->owner, &lock->owner);
     for (struct gr_list_node *at = latch->blocked.first;
         at != NULL && oldest && GR_RULE(node, WAITERS_IGNORED); at = at->after)
@@ -155,8 +154,7 @@ static void purge(struct gr_node *node, struct gr_latch *latch)
 // lock-6.
 static struct gr_instant refusal_time(const struct gr_node *node, const struct gr_keyop *op)
 {
-    if (op->kind != GR_KEYOP_PUT || op->call != 0 || op->draw.count == NULL ||
-        !GR_RULE(node, INCREMENT_WAITS))
+    if (op->kind != GR_KEYOP_PUT || op->call != 0 || op->draw.count == NULL)
         return GR_NEVER;
     int64_t half_ns = (op->deadline.ns - op->since.ns) / 2;
     return (struct gr_instant){op->deadline.ns - GR_MIN(node->config.failover_timeout.ns, half_ns)};

@@ -21,7 +21,7 @@ static void hide(struct gr_node *node, struct gr_keyop *op)
 {
     gr_assert(!op->hides);
     op->hides = true;
-    if (op->latch->holder != op || !GR_RULE(node, PENDING_VISIBLE))
+    if (op->latch->holder != op)
         return;
     op->latch->is_hidden = true;
     node->hidden++;
@@ -56,9 +56,8 @@ static void remove_rows(struct gr_node *node, struct gr_keyop *op)
 bool gr_pending_write_store(struct gr_node *node, struct gr_keyop *op)
 {
     uint32_t total = gr_record_elements(&op->incoming);
-    bool has_rows =
-        op->hides ? op->is_pending && op->pending_next < total
-                  : (op->dot.counter != 0 || op->is_repair) && GR_RULE(node, PENDING_VOLATILE);
+    bool has_rows = op->hides ? op->is_pending && op->pending_next < total
+                              : (op->dot.counter != 0 || op->is_repair);
     if (!op->hides)
         hide(node, op);
     if (!has_rows)
@@ -96,8 +95,6 @@ void gr_pending_write_pause(struct gr_node *node, struct gr_keyop *op)
 static void report_to_requester(struct gr_node *node, const struct gr_keyop *op)
 {
     struct gr_span interval = {node->config.read_timeout.ns / REPORTS_PER_TIMEOUT};
-    if (!GR_RULE(node, PENDING_SILENT))
-        return;
     struct gr_map_node *link = gr_map_first(&node->calls, op->call);
     const struct gr_call *call = link == NULL ? NULL : GR_CONTAINER(link, struct gr_call, by_id);
     if (op->peer_call != 0)

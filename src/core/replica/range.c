@@ -61,8 +61,7 @@ void gr_page_time_store(struct gr_node *node)
 {
     uint16_t slot = (uint16_t)gr_random_below(&node->random, GR_SLOTS);
     uint32_t partition = gr_ring_partition(node->ring, slot);
-    if (node->health.read.id != 0 || !node->partition[partition].held ||
-        !GR_RULE(node, STORE_UNPROBED))
+    if (node->health.read.id != 0 || !node->partition[partition].held)
         return;
     const struct gr_page *page = gr_page_ask(node, &(struct gr_page){.on_read = on_timed},
         &(struct gr_effect){

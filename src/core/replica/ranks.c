@@ -135,7 +135,7 @@ static bool position_of(
 void gr_ranks_written(struct gr_node *node, const struct gr_key *key,
     const struct gr_record *before, const struct gr_record *after)
 {
-    struct ranks *ranks = GR_RULE(node, RANKS_UNADJUSTED) ? find(node, key) : NULL;
+    struct ranks *ranks = find(node, key);
     for (struct gr_pairs both = {.of_a = before, .of_b = after};
         ranks != NULL && gr_pairs_next(&both);) {
         struct gr_position at;
@@ -178,7 +178,7 @@ const struct gr_section *gr_ranks_plan(
     struct gr_node *node, const struct gr_key *key, const struct gr_scope *scope)
 {
     const struct gr_section *section = scope->section;
-    struct ranks *ranks = uses_index(scope) && GR_RULE(node, RANKS_UNUSED) ? find(node, key) : NULL;
+    struct ranks *ranks = uses_index(scope) ? find(node, key) : NULL;
     if (ranks == NULL || ranks->type != scope->type || ranks->count < 3)
         return section;
     struct gr_position from = in_index(ranks, section, section->from),

@@ -19,7 +19,7 @@ void gr_replica_read(struct gr_node *node, struct gr_keyop *op)
     struct gr_scope scope = op->repages ? GR_SCOPE_ALL : op->scope;
     if (scope.section != NULL)
         scope.section = gr_ranks_plan(node, &op->key, &scope);
-    if (gr_large_read_is_capped(node, op))
+    if (gr_large_read_is_capped(op))
         scope.flags |= GR_SCOPE_CAPPED;
     if (!gr_keyop_is_reader(op))
         scope.flags |= GR_SCOPE_BOUNDS | (op->repages ? GR_SCOPE_UNPAGED : 0) |
@@ -35,8 +35,8 @@ void gr_replica_read(struct gr_node *node, struct gr_keyop *op)
 struct gr_record gr_replica_part(struct gr_node *node, uint32_t partition,
     const struct gr_record *stored, const struct gr_scope *scope)
 {
-    bool all = stored->folder == NULL || gr_record_is_part(stored) ||
-               (node->partition[partition].unswept && GR_RULE(node, FLOOR_PARTS));
+    bool all =
+        stored->folder == NULL || gr_record_is_part(stored) || node->partition[partition].unswept;
     return all ? *stored : gr_folder_part(&node->scratch, stored, scope);
 }
 
@@ -45,7 +45,7 @@ enum gr_err gr_replica_fill(struct gr_node *node, uint32_t partition, const stru
     bool kept, bool reads, const struct gr_record *stored, struct gr_record *ret)
 {
     const struct gr_partition *p = &node->partition[partition];
-    if (!kept && GR_RULE(node, SHOWN_GONE))
+    if (!kept)
         return GR_ERR_NOT_OWNER;
     if (reads && p->damage != NULL && GR_RULE(node, DAMAGE_VOTES))
         return GR_ERR_CORRUPT; // unknown, never absent (damage-2)

@@ -108,12 +108,10 @@ static bool waits_for_witness(struct gr_node *node, struct gr_keyop *op,
 {
     bool covers_pages = op->step == GR_STEP_ONLY_HEAD && // offer_pages-3
                         !gr_context_includes(&filled->context, &op->incoming.context);
-    if (covers_pages && op->damages != node->partition[op->partition].damages &&
-        GR_RULE(node, HEAD_AFTER_CORRUPTION)) {
+    if (covers_pages && op->damages != node->partition[op->partition].damages) {
         *ret_err = GR_ERR_CORRUPT;
         return false;
     }
-    covers_pages &= GR_RULE(node, HEAD_UNVERIFIED);
     if (!brings_state(op) || op->verified ||
         !(covers_pages || gr_absence_takes(&op->incoming, filled)) ||
         node->config.exchange_interval.ns == 0 || !GR_RULE(node, UNWITNESSED))
@@ -180,8 +178,7 @@ static bool rewrites(
 static enum gr_err admit(struct gr_node *node, struct gr_keyop *op, const struct gr_record *filled,
     struct gr_record *incoming)
 {
-    if (GR_RULE(node, FLOOR_LEAKS))
-        gr_floors_cut(node, op->partition, &op->key, incoming);
+    gr_floors_cut(node, op->partition, &op->key, incoming);
     if (op->hides) // it was admitted before its first step
         return GR_OK;
     bool refuses = node->low_space && !gr_actor_is_strict(op->dot.actor) && // strict_reply-2
@@ -244,7 +241,7 @@ static enum applied merge_in(struct gr_node *node, struct gr_keyop *op,
     struct gr_record after = op->hides ? gr_pending_write_strip(node, op, stored, &merged)
                                        : gr_record_strip(&node->scratch, &merged, &p->clock);
     bool changed = !gr_record_equal(&after, stored);
-    gr_leftover_await(node, p, &after);
+    gr_leftover_await(p, &after);
     if (after.folder != NULL)
         gr_floors_note_unlearned(p, &after);
     if (learned || changed || op->unreadable || rewrites(node, op, stored))
@@ -573,8 +570,7 @@ static bool reads_again(
     } else if (shows && gr_steps_is_stale(node, op->partition, &op->key, stored)) {
         *status = waits_for_purge(node, op) ? GR_OK : GR_ERR_BUSY;
         return *status == GR_OK;
-    } else if (!gr_record_is_paged(stored) && node->partition[op->partition].unswept &&
-               GR_RULE(node, FLOOR_PARTS)) {
+    } else if (!gr_record_is_paged(stored) && node->partition[op->partition].unswept) {
         op->scope.all = true; // floors-3
     } else {
         return false;
@@ -629,7 +625,7 @@ void gr_replica_on_read(struct gr_node *node, const struct gr_event *event)
         (gr_keyop_is_reader(op) ? op->scope.all : op->step <= GR_STEP_HEAD)) {
         if (op->step > GR_STEP_KEPT) // a write is merged whole
             op->step = op->hides ? GR_STEP_KEPT : GR_STEP_HEAD;
-        if (!gr_keyop_is_reader(op) && GR_RULE(node, REMOVED_STAYS_SUMMED)) // damage-6
+        if (!gr_keyop_is_reader(op)) // damage-6
             gr_damage_partition(node, op->partition, GR_DAMAGE_RECORD_UNREADABLE);
         op->switches = false;
         status = GR_OK;

@@ -319,10 +319,8 @@ void gr_keyop_free(struct gr_node *node, struct gr_keyop *op);
 static inline bool gr_replica_lacks_space(
     struct gr_node *node, const struct gr_record *change, const struct gr_record *filled)
 {
-    if (!node->low_space ||
-        !(gr_change_adds(change, filled) ||
-            (node->refuses_rewrites && gr_change_rewrites(change, filled))) ||
-        !GR_RULE(node, RESERVE_IGNORED))
+    if (!node->low_space || !(gr_change_adds(change, filled) ||
+                                (node->refuses_rewrites && gr_change_rewrites(change, filled))))
         return false;
     gr_probe(&node->probes, GR_PROBE_SPACE_REFUSED);
     return true;
@@ -367,10 +365,10 @@ void gr_steps_discard(struct gr_node *node, struct gr_keyop *op, struct gr_bytes
 void gr_keyop_limit_to(struct gr_keyop *op, uint32_t part, uint32_t damages);
 
 // Returns true if the current step adds its dots to the partition clock (pages-4, steps-1).
-static inline bool gr_step_learns(const struct gr_node *node, const struct gr_keyop *op)
+static inline bool gr_step_learns(const struct gr_keyop *op)
 {
     if (op->is_repair || op->step == GR_STEP_ONE_PAGE) // pages-4
-        return !GR_RULE(node, PAGE_LEARNS);
+        return false;
     return op->step <= GR_STEP_KEPT || op->step == GR_STEP_HEAD;
 }
 
@@ -394,7 +392,7 @@ void gr_ranks_deinit(struct gr_node *node);
 // ---- large_read.c ---------------------------------------------------------------------------
 
 // Returns true if the operation's next read may omit values (large_read-1).
-bool gr_large_read_is_capped(const struct gr_node *node, const struct gr_keyop *op);
+bool gr_large_read_is_capped(const struct gr_keyop *op);
 // Returns true if a read that asked for values has omitted some (large_read-1).
 static inline bool gr_large_read_lacks_values(const struct gr_record *record)
 {
@@ -546,8 +544,7 @@ struct gr_given {
 // Returns true if the key is closed or strict, so that it takes no ordinary write (strict/closing.c).
 static inline bool gr_dots_are_closed(const struct gr_node *node, const struct gr_key *key)
 {
-    return gr_patterns_state(&node->patterns, key) != GR_PATTERN_OFF &&
-           GR_RULE(node, STRICT_CLOSED_WRITTEN);
+    return gr_patterns_state(&node->patterns, key) != GR_PATTERN_OFF;
 }
 // Assigns the next dot of this node's actor in the partition.
 struct gr_dot gr_dot_draw(struct gr_node *node, uint32_t partition);
@@ -599,8 +596,8 @@ static inline void gr_floors_cut(
     struct gr_node *node, uint32_t partition, const struct gr_key *key, struct gr_record *record)
 {
     if (node->floored)
-        *record = gr_floor_cut(&node->scratch, &node->partition[partition].floors,
-            GR_RULE(node, FLUSHALL_NAMED) ? key->bucket : gr_bytes_text(GR_BUCKET_FIRST), record);
+        *record =
+            gr_floor_cut(&node->scratch, &node->partition[partition].floors, key->bucket, record);
 }
 
 // ---- horizon.c -------------------------------------------------------------------------------
@@ -638,8 +635,7 @@ void gr_horizon_init(struct gr_node *node);
 
 // Notes the dots that the partition clock needs before the record's leftover contexts can be
 // removed.
-void gr_leftover_await(
-    const struct gr_node *node, struct gr_partition *partition, const struct gr_record *stored);
+void gr_leftover_await(struct gr_partition *partition, const struct gr_record *stored);
 // Schedules an immediate removal of the partition's leftover contexts.
 void gr_leftover_soon(struct gr_node *node, struct gr_partition *partition);
 void gr_leftover_note_context(struct gr_node *node, struct gr_partition *partition,
@@ -763,8 +759,7 @@ static inline bool gr_unverified(const struct gr_node *node, uint32_t partition)
 
 // Returns true if another replica's state `other` disputes the `state` of an unverified replica.
 // Both must be filled.
-bool gr_unverified_is_disputed(
-    const struct gr_node *node, const struct gr_record *state, const struct gr_record *other);
+bool gr_unverified_is_disputed(const struct gr_record *state, const struct gr_record *other);
 // Tells the member, which may be this node, that its state of the key is disputed.
 void gr_unverified_report(struct gr_node *node, uint16_t member, const struct gr_key *key);
 void gr_unverified_hurry(struct gr_node *node, uint32_t partition);
@@ -779,8 +774,7 @@ static inline bool gr_replica_is_sound(const struct gr_node *node, uint32_t part
 {
     const struct gr_partition *p = &node->partition[partition];
     return p->held && (p->damage == NULL || !GR_RULE(node, LAG_WHILE_DAMAGED)) &&
-           node->store == GR_OK &&
-           (!gr_unverified(node, partition) || !GR_RULE(node, LAG_UNSCRUBBED));
+           node->store == GR_OK && !gr_unverified(node, partition);
 }
 
 // Returns the time up to which this replica is known to be complete, or 0. See gr_node_complete.

@@ -38,7 +38,7 @@ static bool may_go(const struct gr_node *node, uint32_t partition, const struct 
     if (!share->share || gr_share_counts(share) || !GR_RULE(node, KEPT_SHARE))
         return false;
     struct gr_pen pen = gr_count_pen(node, partition);
-    if (gr_pen_holds(&pen, share) || !GR_RULE(node, ANYONE_REMOVES))
+    if (gr_pen_holds(&pen, share))
         return true;
     int holder = gr_ring_find(node->ring, share->origin.id.run);
     bool left = holder < 0 || node->ring->member[holder].gone ||
@@ -72,7 +72,7 @@ bool gr_spent_next(struct gr_node *node, struct gr_key *ret, struct gr_record *r
 {
     struct gr_list_node *first = node->spent.first;
     struct spent *spent = first == NULL ? NULL : GR_CONTAINER(first, struct spent, link);
-    if (spent == NULL || (spent->number > node->synced && GR_RULE(node, SHARE_EARLY))) // spent-2
+    if (spent == NULL || spent->number > node->synced) // spent-2
         return false;
     *ret = gr_key_copy(&node->scratch, &spent->key);
     *ret_shares = gr_record_copy(&node->scratch, &spent->shares, false);

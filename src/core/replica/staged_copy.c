@@ -49,7 +49,7 @@ struct gr_record gr_staged_value(struct gr_node *node, const struct gr_partition
     bool is_compared = gr_cursor_of(key->slot, key->hash) < p->source_end;
     if (!is_compared || !gr_staged_fits(node, copy, p->source)) { // staged_copy-2
         gr_probe(&node->probes, GR_PROBE_STAGED_HIDDEN);
-        return GR_RULE(node, STAGED_SHOWN) ? GR_RECORD_NOTHING : *copy;
+        return GR_RECORD_NOTHING;
     }
     gr_probe(&node->probes, GR_PROBE_STAGED_USED);
     struct gr_record record = *copy; // staged_copy-3

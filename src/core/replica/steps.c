@@ -30,8 +30,7 @@ bool gr_steps_predates_flush(const struct gr_node *node, uint32_t partition,
 {
     const struct gr_partition *p = &node->partition[partition];
     return gr_record_is_paged(stored) && stored->folder->pages != NULL &&
-           stored->folder->pages->floors != gr_floor_key_hash(&p->floors, key->bucket) &&
-           GR_RULE(node, STALE_TOTALS);
+           stored->folder->pages->floors != gr_floor_key_hash(&p->floors, key->bucket);
 }
 
 bool gr_steps_is_stale(const struct gr_node *node, uint32_t partition, const struct gr_key *key,
@@ -105,8 +104,7 @@ void gr_steps_next(struct gr_node *node, struct gr_keyop *op, const struct gr_re
 {
     size_t before = op->arena.bytes;
     bool sweeps =
-        op->step != GR_STEP_SLICES &&
-        (!op->hides || (!gr_context_empty(&op->incoming.context) && GR_RULE(node, PAGES_SKIPPED)));
+        op->step != GR_STEP_SLICES && (!op->hides || !gr_context_empty(&op->incoming.context));
     if (sweeps && next_page(op, read, op->step == GR_STEP_PAGES ? op->page + 1U : 0)) {
         op->step = GR_STEP_PAGES;
     } else if (op->hides && next_slice(node, op)) {
@@ -133,8 +131,7 @@ bool gr_steps_begin(struct gr_node *node, struct gr_keyop *op, const struct gr_r
     if (op->bounds)
         op->latch->bounder = op;
     op->floors = gr_floor_key_hash(&node->partition[op->partition].floors, op->key.bucket);
-    gr_steps_next(
-        node, op, GR_RULE(node, BOUND_UNKNOWN) || !op->bounds ? read : &GR_RECORD_NOTHING);
+    gr_steps_next(node, op, read);
     return true;
 }
 
@@ -173,8 +170,7 @@ static bool keep_seen(
     struct gr_bytes *name = gr_arena_array(&op->arena, struct gr_bytes, most);
     struct gr_scope scope = {.name = name};
     const struct gr_element *last = NULL;
-    for (struct gr_siblings all = {.of = &op->incoming};
-        GR_RULE(node, NAMED_UNMERGED) && gr_siblings_next(&all);) {
+    for (struct gr_siblings all = {.of = &op->incoming}; gr_siblings_next(&all);) {
         if (all.in == NULL || all.in == last || all.in->type == GR_TYPE_END ||
             !(gr_context_covers(&filled->context, &all.at->dot) ||
                 gr_bound_may_have(filled->folder->rest.bound, &all.at->dot)))
@@ -228,9 +224,8 @@ bool gr_steps_plan(struct gr_node *node, struct gr_keyop *op, const struct gr_re
     if (op->unreadable || (!wide && !gr_record_is_part(filled) && !may_read_again))
         return false;
     bool clears = !gr_context_empty(&write->context);
-    bool switches = clears && paged &&
-                    (gr_bound_is_within(read->folder->rest.bound, &write->context) ||
-                        !GR_RULE(node, ALWAYS_SWITCH));
+    bool switches =
+        clears && paged && gr_bound_is_within(read->folder->rest.bound, &write->context);
     bool is_one_batch = !wide && (switches || !clears);
     op->switches = switches;
     if (is_one_batch && !may_read_again && has_names(node, op, filled, write))
@@ -257,12 +252,11 @@ struct gr_record gr_steps_change(struct gr_node *node, const struct gr_keyop *op
     if (op->step == GR_STEP_SLICES)
         return gr_change_restate(&node->scratch, incoming, &op->scope);
     if (op->step == GR_STEP_ONE_PAGE)
-        return gr_pages_change(&node->scratch, filled, incoming, op->page, node->config.canary);
+        return gr_pages_change(&node->scratch, filled, incoming, op->page);
     bool is_head = op->step == GR_STEP_ONLY_HEAD || (op->step == GR_STEP_HEAD && op->hides);
     if (!is_head)
         return *incoming;
-    return gr_pages_head_change(
-        &node->scratch, GR_RULE(node, HEAD_REMOVES) ? filled : &GR_RECORD_NOTHING, incoming);
+    return gr_pages_head_change(&node->scratch, filled, incoming);
 }
 
 struct gr_record gr_steps_dropped(

@@ -91,8 +91,7 @@ void gr_tally_written(struct gr_node *node, const struct gr_keyop *op, const str
     p->count += counted->keys;
     p->sum = gr_sum_add(gr_sum_subtract(p->sum, before), after);
     if (p->leaf != NULL) {
-        if (GR_RULE(node, KEYSPACE_STALE))
-            gr_keyspace_add(&p->keyspace, counted);
+        gr_keyspace_add(&p->keyspace, counted);
         struct gr_sum *leaf = &p->leaf[gr_merkle_leaf(node->ring, partition, cursor)];
         *leaf = gr_sum_add(gr_sum_subtract(*leaf, before), after);
     }

@@ -34,13 +34,12 @@ static bool has_replacement(
 }
 
 // unverified-1.
-bool gr_unverified_is_disputed(
-    const struct gr_node *node, const struct gr_record *state, const struct gr_record *other)
+bool gr_unverified_is_disputed(const struct gr_record *state, const struct gr_record *other)
 {
     for (struct gr_siblings all = {.of = other}; gr_siblings_next(&all);)
         if (gr_record_saw(state, &all) && gr_record_has(state, &all) == NULL &&
             !has_replacement(state, other, &all))
-            return GR_RULE(node, UNVERIFIED_BELIEVED);
+            return true;
     return false;
 }
 
@@ -73,7 +72,7 @@ bool gr_unverified_refuses(struct gr_node *node, const struct gr_keyop *op,
         return false;
     struct gr_record other = *read;
     gr_floors_cut(node, op->partition, &op->key, &other);
-    if (!gr_unverified_is_disputed(node, filled, &other))
+    if (!gr_unverified_is_disputed(filled, &other))
         return false;
     gr_unverified_report(node, node->config.self, &op->key);
     return true;

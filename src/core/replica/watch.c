@@ -91,8 +91,7 @@ void gr_watch_on_write(struct gr_node *node, struct gr_watch *watch, const struc
         return;
     watch->written[op->key.hash / 64 % GR_COUNT(watch->written)] |= UINT64_C(1)
                                                                     << op->key.hash % 64;
-    struct gr_watch_note note = {
-        .key = op->key, .is_late = op->replaces_staged && GR_RULE(node, REPLACED_UNOFFERED)};
+    struct gr_watch_note note = {.key = op->key, .is_late = op->replaces_staged};
     if (!watch->has_learned) // watch-3
         note.cause = op->dot;
     for (struct gr_siblings all = {.of = after}; gr_siblings_next(&all);) {
@@ -157,20 +156,18 @@ const struct gr_key *gr_watch_late(
         if (!is_late(note, theirs))
             continue;
         gr_probe(&node->probes, GR_PROBE_EXCHANGE_LATE);
-        if (GR_RULE(node, LATE_UNOFFERED))
-            return &note->key;
+        return &note->key;
     }
     return NULL;
 }
 
 // watch-1.
-static bool is_needed(const struct gr_node *node, const struct gr_watch *watch,
-    const struct gr_watch_note *note, const struct gr_clock *seen)
+static bool is_needed(
+    const struct gr_watch *watch, const struct gr_watch_note *note, const struct gr_clock *seen)
 {
     if (gr_cursor_of(note->key.slot, note->key.hash) < watch->compared)
         return false;
-    return note->cause.counter == 0 ||
-           (!gr_clock_has(seen, &note->cause) && GR_RULE(node, TRIM_UNSEEN));
+    return note->cause.counter == 0 || !gr_clock_has(seen, &note->cause);
 }
 
 uint32_t gr_watch_trim(struct gr_node *node, struct gr_watch *watch, const struct gr_clock *theirs,
@@ -184,8 +181,8 @@ uint32_t gr_watch_trim(struct gr_node *node, struct gr_watch *watch, const struc
     watch->count = watch->capacity = watch->late = 0;
     for (uint32_t i = 0; i < old.count; i++) {
         const struct gr_watch_note *note = &old.note[i];
-        bool stays = i >= old.late && is_late(note, theirs) && GR_RULE(node, TRIM_LATE); // watch-2
-        if (stays || i >= count || is_needed(node, watch, note, seen))
+        bool stays = i >= old.late && is_late(note, theirs); // watch-2
+        if (stays || i >= count || is_needed(watch, note, seen))
             append(watch, note);
         kept = i < count ? watch->count : kept;
         watch->late = i < old.late ? watch->count : watch->late;

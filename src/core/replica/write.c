@@ -103,7 +103,7 @@ static struct gr_record with_rows(struct gr_node *node, const struct gr_record *
     enum gr_row_layout was = stored->folder == NULL ? GR_ROWS_INLINE : stored->folder->layout;
     if (was == GR_ROWS_BY_HASH || was == GR_ROWS_PAGED) {
         folder->generation = stored->folder->generation;
-    } else if (layout != GR_ROWS_BY_NAME && GR_RULE(node, GENERATION_REUSED)) {
+    } else if (layout != GR_ROWS_BY_NAME) {
         uint64_t number = ++node->generations;
         folder->generation = gr_hash64(gr_bytes(&number, sizeof number), node->config.run) | 1;
     }
@@ -117,9 +117,8 @@ static void raise_bound(struct gr_node *node, const struct gr_partition *p,
     const struct gr_bound *bound, struct gr_record *record)
 {
     struct gr_census *rest = &((struct gr_folder *)record->folder)->rest;
-    rest->bound = gr_bound_raise(
-        &node->scratch, bound, record, gr_clock_horizon(&p->clock), node->config.canary);
-    rest->is_dated = gr_bound_is_known(rest->bound) && GR_RULE(node, SET_HIDDEN);
+    rest->bound = gr_bound_raise(&node->scratch, bound, record, gr_clock_horizon(&p->clock));
+    rest->is_dated = gr_bound_is_known(rest->bound);
 }
 
 struct gr_record gr_write_lay_out(struct gr_node *node, const struct gr_key *key,
@@ -175,13 +174,12 @@ static struct gr_record update_pages(struct gr_node *node, struct gr_keyop *op,
         ((struct gr_folder *)record.folder)->rest.written = 0;
     }
     bound.is_partial &= !(op->bounds && op->step == GR_STEP_HEAD && op->latch->bounder == op);
-    if (old != NULL && may_uncover_string(stored, after) && GR_RULE(node, REMOVED_DATES)) {
+    if (old != NULL && may_uncover_string(stored, after)) {
         op->latch->bounder = NULL;
         op->uncovers = bound.is_partial = true;
     }
-    if ((op->step != GR_STEP_ONE_PAGE && !op->is_repair) || GR_RULE(node, BOUND_REPAIR))
-        raise_bound(node, &node->partition[op->partition],
-            old != NULL || op->bounds ? &bound : NULL, &record);
+    raise_bound(
+        node, &node->partition[op->partition], old != NULL || op->bounds ? &bound : NULL, &record);
     return record;
 }
 
@@ -205,13 +203,12 @@ static struct gr_record lay_out(struct gr_node *node, struct gr_keyop *op,
 // ---- the clock -------------------------------------------------------------------------------
 
 // pages-5, term-4. The dot of the keyop itself is learned in any case.
-static bool is_learned(
-    const struct gr_node *node, const struct gr_keyop *op, const struct gr_siblings *at)
+static bool is_learned(const struct gr_keyop *op, const struct gr_siblings *at)
 {
     if (gr_actor_is_strict(at->at->dot.actor))
         return false;
     return at->in == NULL || at->at->share || gr_context_covers(&at->of->context, &at->at->dot) ||
-           !GR_RULE(node, STATE_LEARNS) || op->step == GR_STEP_ONE_PAGE || op->is_repair;
+           op->step == GR_STEP_ONE_PAGE || op->is_repair;
 }
 
 static uint32_t with_row(const struct gr_clock *clock, const struct gr_dot *seen,
@@ -235,7 +232,7 @@ static uint32_t changed_rows(struct gr_node *node, const struct gr_keyop *op,
         gr_arena_array(&node->scratch, const struct gr_clock_row *, clock->count + 1);
     uint32_t count = 0;
     for (struct gr_siblings all = {.of = incoming}; gr_siblings_next(&all);)
-        if (is_learned(node, op, &all))
+        if (is_learned(op, &all))
             count = with_row(clock, &all.at->dot, row, count);
     *ret = row;
     return dot->counter == 0 ? count : with_row(clock, dot, row, count);
@@ -253,7 +250,7 @@ bool gr_write_learn(
     struct gr_node *node, const struct gr_keyop *op, const struct gr_record *incoming)
 {
     const struct gr_dot *dot = &op->dot;
-    if (!gr_step_learns(node, op))
+    if (!gr_step_learns(op))
         return false;
     gr_assert(node->store == GR_OK); // it will hold what is learned
     struct gr_partition *p = &node->partition[op->partition];
@@ -261,7 +258,7 @@ bool gr_write_learn(
     bool learned = false;
     gr_assert(!gr_record_is_part(incoming)); // folder-3
     for (struct gr_siblings all = {.of = incoming}; gr_siblings_next(&all);)
-        if (is_learned(node, op, &all))
+        if (is_learned(op, &all))
             learned |= learn(p, &all.at->dot);
     if (dot->counter != 0) {
         learned |= learn(p, dot);
@@ -335,8 +332,7 @@ void gr_write_emit(struct gr_node *node, struct gr_keyop *op, const struct gr_re
     // A swept key may or may not have an index row: its record can be lost, or another write can
     // have removed the row since the scan. So the sweep removes the row, but never relies on it.
     bool left_before =
-        gr_folder_has_context(before) ||
-        (op->kind == GR_KEYOP_RESTRIP && (!left_after || !GR_RULE(node, SWEPT_UNINDEXED)));
+        gr_folder_has_context(before) || (op->kind == GR_KEYOP_RESTRIP && !left_after);
     gr_assert(op->kind != GR_KEYOP_PUT || op->dot.counter > 0);
     ++node->writes;
     struct gr_key_count counted = gr_keyspace_change(&node->scratch, op->key.bucket, before, after);
@@ -357,7 +353,7 @@ void gr_write_emit(struct gr_node *node, struct gr_keyop *op, const struct gr_re
         .leftover = (int)left_after - (int)left_before,
         .sync = gr_keyop_wants_sync(node, op),
     };
-    if (gr_step_learns(node, op))
+    if (gr_step_learns(op))
         write.row_count = changed_rows(node, op, incoming, &write.row);
     struct gr_wall end[2];
     index_expiry(node, before, after, end, &write);

@@ -29,7 +29,7 @@ static uint8_t seats_up(
         up += !gr_node_peer_up(node, list->voter[i]) && gr_node_peer_up(node, list->member[i]);
     for (uint8_t i = 0; i < list->n && up < list->n; i++) // or else elsewhere (votes-3)
         up += list->voter[i] != list->member[i] && gr_node_peer_up(node, list->voter[i]) &&
-              gr_node_peer_up(node, list->member[i]) && GR_RULE(node, NEWCOMER_UNUSED);
+              gr_node_peer_up(node, list->member[i]);
     while (up < list->n && (at = gr_node_next_fallback(node, partition, at, true)) >= 0)
         up++;
     gr_assert(up <= list->n);

@@ -105,9 +105,7 @@ static struct gr_record seal(struct gr_node *node, struct gr_put *put, const str
     struct gr_dot *share = gr_arena_array(&node->scratch, struct gr_dot, count);
     gr_assert(count == 0 || put->adopted || put->write.ownerless);
     for (uint32_t i = 0; i < count; i++) // count-1
-        share[i] = i > 0 || text != NULL || GR_RULE(node, SHARE_NAMED)
-                       ? gr_dot_draw(node, put->partition)
-                       : *dot;
+        share[i] = gr_dot_draw(node, put->partition);
     struct gr_record whole = name_siblings(node, put);
     return gr_draft_seal(&node->scratch, &whole, dot, share, count);
 }
@@ -147,8 +145,6 @@ struct gr_record gr_compose(struct gr_node *node, struct gr_put *put, const stru
 void gr_compose_send_unused(struct gr_node *node, const struct gr_put *put,
     const struct gr_key *key, const struct gr_dot *dot)
 {
-    if (!GR_RULE(node, UNUSED_UNTOLD))
-        return;
     gr_probe(&node->probes, GR_PROBE_DOT_UNUSED);
     const uint16_t *owner = gr_ring_owners(node->ring, gr_ring_partition(node->ring, key->slot));
     struct gr_message nothing = {.type = GR_MSG_DELTA,

@@ -258,7 +258,7 @@ void gr_sloppy_timer(struct gr_node *node, struct gr_put *put);
 // Returns true while a fallback node may still be asked, so the key and value must be kept.
 bool gr_sloppy_open(const struct gr_put *put);
 // reset-4. The put must keep its key.
-bool gr_sloppy_awaits_report(const struct gr_node *node, const struct gr_put *put);
+bool gr_sloppy_awaits_report(const struct gr_put *put);
 
 // ---- hint.c ---------------------------------------------------------------------------------
 

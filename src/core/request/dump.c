@@ -133,13 +133,12 @@ static int count_unhealthy(const struct gr_node *node)
 static void ask_enough(struct gr_node *node, struct dump *dump)
 {
     for (uint8_t i = 0; i < dump->list.n; i++)
-        if ((dump->unasked >> i & 1) && gr_health_rank(node, dump->list.voter[i]) == 0 &&
-            (!gr_need_met(&dump->need, dump->waiting) || GR_RULE(node, DUMP_QUORUM_ONLY)))
+        if ((dump->unasked >> i & 1) && gr_health_rank(node, dump->list.voter[i]) == 0)
             ask(node, dump, i);
     uint8_t expected = dump->waiting | dump->answered;
     struct gr_need w = gr_site_need(node->ring, &dump->list, node->config.w, node->config.self);
     bool is_enough =
-        gr_need_met(&dump->need, expected) && GR_RULE(node, DUMP_AWAITS_SLOW) &&
+        gr_need_met(&dump->need, expected) &&
         GR_MAX(dump->list.n - gr_need_bits(expected), count_unhealthy(node)) < gr_need_total(&w);
     for (uint8_t i = 0; i < dump->list.n && !is_enough; i++)
         if (dump->unasked >> i & 1)

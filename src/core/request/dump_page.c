@@ -97,12 +97,11 @@ void gr_dump_page_timer(struct gr_node *node, struct gr_call *call)
     enum gr_err err = refusal(node, reading);
     if (err != GR_OK) {
         finish(node, reading, &(struct gr_message){.status = err});
-    } else if (gr_unverified(node, reading->partition) && GR_RULE(node, DUMP_UNVERIFIED)) {
+    } else if (gr_unverified(node, reading->partition)) {
         gr_unverified_hurry(node, reading->partition); // dump_page-4
         gr_timer_set(
             &node->timers, &call->timer, gr_instant_after(node->now, gr_span_ms(SCRUB_POLL_MS)));
-    } else if (!GR_RULE(node, DUMP_UNTHROTTLED) ||
-               gr_work_begin(node, GR_WORK_BACKUP, &call->timer)) { // dump_page-3
+    } else if (gr_work_begin(node, GR_WORK_BACKUP, &call->timer)) { // dump_page-3
         if (reading->state == WAITING)
             open_range(node, reading, true);
         gr_range_ask(node, &reading->range, PAGE_KEYS);
@@ -115,7 +114,7 @@ static bool matches_tree(struct gr_node *node, const struct reading *reading, ui
 {
     const struct gr_sum *tree = node->partition[reading->partition].leaf;
     gr_assert(reading->range.frontier >= leaf_start(node, reading, end));
-    if (tree == NULL || !GR_RULE(node, DUMP_UNVERIFIED) ||
+    if (tree == NULL ||
         gr_damage_agrees(node, gr_merkle_sum(reading->range.leaf, reading->leaf, end),
             gr_merkle_sum(tree, reading->leaf, end)))
         return true;

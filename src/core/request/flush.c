@@ -73,20 +73,6 @@ static void join(struct gr_arena *arena, struct gr_clock *clock, const struct gr
     }
 }
 
-// The canaries of flush-1.
-static struct gr_clock without_gaps(struct gr_node *node, const struct gr_clock *clock)
-{
-    struct gr_clock said = kept(&node->scratch, clock);
-    said.count = 0;
-    for (const struct gr_clock_row *row = clock->row; row < clock->row + clock->count; row++) {
-        bool highest = row->interval_count > 0 && !GR_RULE(node, FLOOR_HIGHEST);
-        uint64_t base = highest ? row->interval[row->interval_count - 1].last : row->base;
-        if (base > 0)
-            said.row[said.count++] = (struct gr_clock_row){.actor = row->actor, .base = base};
-    }
-    return said;
-}
-
 static struct gr_message books(struct gr_node *node, uint64_t id, bool trays)
 {
     uint16_t *partition = gr_arena_array(&node->scratch, uint16_t, node->ring->partitions);
@@ -98,13 +84,10 @@ static struct gr_message books(struct gr_node *node, uint64_t id, bool trays)
         const struct gr_partition *p = &node->partition[at];
         bool shows = gr_holder_shows(node, at) && p->damage == NULL;
         clock[count] = trays && shows && gr_holder_owns(node, at) ? (struct gr_clock){0} : p->clock;
-        if (trays && p->tray.count > 0 && GR_RULE(node, NO_TRAYS))
+        if (trays && p->tray.count > 0)
             join(&node->scratch, &clock[count], &p->tray);
-        if (trays && p->unlearned.count > 0 && GR_RULE(node, UNLEARNED_KEPT)) // floors-4
+        if (trays && p->unlearned.count > 0) // floors-4
             join(&node->scratch, &clock[count], &p->unlearned);
-        if (clock[count].count > 0 &&
-            (!GR_RULE(node, FLOOR_BASES) || !GR_RULE(node, FLOOR_HIGHEST)))
-            clock[count] = without_gaps(node, &clock[count]);
         partition[count] = (uint16_t)at;
         count += trays ? clock[count].count > 0 : shows;
     }
@@ -161,7 +144,7 @@ static bool is_outdated(const struct gr_node *node, const struct gr_message *mes
     if (!is_last_round(message) || message->floors.count == 0)
         return false;
     uint64_t own = gr_patterns_flush_digest(&node->patterns, message->floors.floor->bucket);
-    return own != 0 && own != message->hash && GR_RULE(node, STRICT_FLUSH_LATE);
+    return own != 0 && own != message->hash;
 }
 
 void gr_flush_take_floors(struct gr_node *node, const struct gr_message *message)
@@ -214,7 +197,7 @@ static void answer(struct gr_node *node, struct flush *flush, uint32_t undone)
 static uint32_t count_undone(struct gr_node *node, const struct flush *flush)
 {
     uint32_t undone = 0;
-    for (uint32_t p = 0; p < node->ring->partitions && GR_RULE(node, FLOOR_ONE_OWNER); p++) {
+    for (uint32_t p = 0; p < node->ring->partitions; p++) {
         struct gr_preference list = gr_holder_list(node, p);
         struct gr_need r = gr_site_need(node->ring, &list, flush->r, node->config.self);
         struct gr_need w = gr_site_need(node->ring, &list, flush->w, node->config.self);
@@ -307,8 +290,7 @@ static bool may_end_round(struct gr_node *node, const struct flush *flush)
                 (gr_health_is_awaited(node, m) &&
                     (flush->round != FLOORS || !gr_health_is_demoted(node, m)))))
             return false;
-    return flush->waiting == 0 ||
-           (count_undone(node, flush) == 0 && GR_RULE(node, FLUSH_AWAITS_SLOW));
+    return flush->waiting == 0 || count_undone(node, flush) == 0;
 }
 
 static void one_less(struct gr_node *node, struct flush *flush, uint16_t member, enum member state)

@@ -110,7 +110,7 @@ static bool parts_will_do(
         gr_floor_key_hash(&node->partition[get->partition].floors, get->key.bucket) != 0)
         return false; // the totals of a lone owner may include flushed elements
     bool will = gr_value_tells(&get->merged, value);
-    for (uint8_t i = 0; i < get->list.n && GR_RULE(node, PART_BELIEVED); i++) {
+    for (uint8_t i = 0; i < get->list.n; i++) {
         will &= get->state[i] != GR_GET_ANSWERED || part_will_do(get, &get->record[i], value);
         will &= !(get->stood_in >> i & 1) || part_will_do(get, &get->hints[i], value);
     }
@@ -212,7 +212,7 @@ static void answer(struct gr_node *node, struct gr_get *get, enum gr_err err)
     else if (err == GR_OK && !show(node, get, &result))
         return;
     node->stats.reads_degraded += result.degraded;
-    if (get->confirmed && GR_RULE(node, BATCH_CONTEXT))
+    if (get->confirmed)
         result.record.context = GR_CONTEXT_NOTHING;
     if (get->bounded != NULL)
         result.err = gr_get_bounded_end(node, get, err, &result.alone);
@@ -588,8 +588,7 @@ void gr_get_timer(struct gr_node *node, struct gr_call *call)
     check_answers(get);
     get->steady = false;
     uint64_t id = call->id;
-    if (get->bounded != NULL && get->bounded->stage == GR_GET_SOURCE &&
-        (!get->answered || !GR_RULE(node, SOURCE_TIMER))) {
+    if (get->bounded != NULL && get->bounded->stage == GR_GET_SOURCE && !get->answered) {
         gr_get_bounded_widen(node, get);
         progress(node, get);
         get = gr_call_find(node, GR_CALL_GET, id);

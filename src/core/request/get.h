@@ -138,8 +138,7 @@ enum gr_get_verdict { GR_GET_ASK_SOURCE, GR_GET_WAIT, GR_GET_GO_ON };
 
 // Whether a source that is complete up to that time, and its record, suffice alone.
 bool gr_get_is_recent(const struct gr_get_bound *bound, struct gr_instant complete);
-bool gr_get_is_covered(
-    const struct gr_node *node, const struct gr_get_bound *bound, const struct gr_record *record);
+bool gr_get_is_covered(const struct gr_get_bound *bound, const struct gr_record *record);
 void gr_get_bounded_init(struct gr_node *node, struct gr_get *get);
 // Before the answer of that position is taken.
 void gr_get_bounded_on_state(struct gr_get *get, int position, const struct gr_recency *recency);

@@ -36,10 +36,9 @@ bool gr_get_is_recent(const struct gr_get_bound *bound, struct gr_instant comple
            (bound->freshness == GR_FRESH_ANY || complete.ns > bound->stamp.ns);
 }
 
-bool gr_get_is_covered(
-    const struct gr_node *node, const struct gr_get_bound *bound, const struct gr_record *record)
+bool gr_get_is_covered(const struct gr_get_bound *bound, const struct gr_record *record)
 {
-    return gr_context_includes(&record->context, &bound->after) || !GR_RULE(node, AFTER_IGNORED);
+    return gr_context_includes(&record->context, &bound->after);
 }
 
 // get_bounded-3. The voters are the owners, and nobody else holds the partition.
@@ -96,8 +95,7 @@ static bool has_source(const struct gr_get *get)
 static bool keeps_bound(const struct gr_node *node, const struct gr_get *get)
 {
     const struct gr_get_bounded *bounded = get->bounded;
-    bool all = have_all_answered(get) &&
-               (bounded->same_ring == (1U << get->list.n) - 1 || !GR_RULE(node, STRICT_ANY_RING));
+    bool all = have_all_answered(get) && bounded->same_ring == (1U << get->list.n) - 1;
     return bounded->bound.freshness != GR_FRESH_STRICT || all || !GR_RULE(node, STRICT_AT_QUORUM) ||
            (has_source(get) && is_in_bound(&bounded->bound, bounded->complete));
 }
@@ -117,10 +115,8 @@ void gr_get_bounded_widen(struct gr_node *node, struct gr_get *get)
             get->state[bounded->position] == GR_GET_ASKED)) // get_bounded-3
         return;
     get->bounded->stage = GR_GET_QUORUM;
-    if (GR_RULE(node, NEED_LOWERED)) { // a source that sufficed may not have brought a value
-        get->need = bounded->need;
-        get->options.pr = bounded->pr;
-    }
+    get->need = bounded->need; // a source that sufficed may not have brought a value
+    get->options.pr = bounded->pr;
     if (!keeps_bound(node, get))
         ask_all(get);
 }
@@ -135,7 +131,7 @@ enum gr_get_verdict gr_get_bounded_begin(struct gr_node *node, struct gr_get *ge
         return state == GR_GET_ASKED ? GR_GET_WAIT : GR_GET_ASK_SOURCE;
     if (state == GR_GET_ANSWERED && !(get->unverified >> bounded->position & 1) &&
         gr_get_is_recent(&bounded->bound, bounded->complete) &&
-        gr_get_is_covered(node, &bounded->bound, &get->record[bounded->position])) {
+        gr_get_is_covered(&bounded->bound, &get->record[bounded->position])) {
         get->need = gr_need_any(get->list.n, 1);
         get->options.pr = 0;
         return GR_GET_GO_ON;
@@ -147,8 +143,7 @@ enum gr_get_verdict gr_get_bounded_begin(struct gr_node *node, struct gr_get *ge
 bool gr_get_bounded_suffices(struct gr_node *node, struct gr_get *get)
 {
     bool all = have_all_answered(get);
-    if (keeps_bound(node, get) &&
-        (all || gr_get_is_covered(node, &get->bounded->bound, &get->merged)))
+    if (keeps_bound(node, get) && (all || gr_get_is_covered(&get->bounded->bound, &get->merged)))
         return true;
     ask_all(get);
     return false;
@@ -188,8 +183,6 @@ bool gr_get_source_has(const struct gr_node *node, const struct gr_get *get)
 {
     uint16_t source = gr_stamps_source(node, get->partition);
     int position = source == GR_NO_SOURCE ? -1 : gr_preference_voted(&get->list, source);
-    if (!GR_RULE(node, READS_UNSTAMPED))
-        return true;
     return position >= 0 && get->state[position] == GR_GET_ANSWERED &&
            has_all_of(&get->record[position], &get->merged) &&
            has_all_of(&get->merged, &get->record[position]);

@@ -143,14 +143,13 @@ static bool includes_clock(const struct gr_clock *clock, const struct gr_clock *
 }
 
 // `record` and `clock` may be NULL.
-static bool includes_all(const struct gr_node *node, const struct gr_get *get,
-    const struct gr_record *record, const struct gr_clock *clock)
+static bool includes_all(
+    const struct gr_get *get, const struct gr_record *record, const struct gr_clock *clock)
 {
     if (includes_clock(clock, get->options.required))
         return true;
-    bool includes = get->stood_in == 0 || includes_clock(clock, hinted_dots(get)) ||
-                    !GR_RULE(node, HINTS_INCLUDED);
-    for (int i = 0; i < get->list.n && includes && GR_RULE(node, ANY_LEADER); i++)
+    bool includes = get->stood_in == 0 || includes_clock(clock, hinted_dots(get));
+    for (int i = 0; i < get->list.n && includes; i++)
         includes = !has_answered(get, i) || record == &get->record[i] ||
                    (record != NULL && is_same(record, &get->record[i])) ||
                    includes_clock(clock, clock_of(get, i));
@@ -181,27 +180,26 @@ static bool is_better(const struct gr_record *a, const struct gr_record *b)
 }
 
 // -1: there is none.
-static int find_leader(const struct gr_node *node, const struct gr_get *get)
+static int find_leader(const struct gr_get *get)
 {
     int leader = -1;
     for (int i = 0; i < get->list.n; i++)
-        if (has_answered(get, i) && includes_all(node, get, &get->record[i], clock_of(get, i)) &&
+        if (has_answered(get, i) && includes_all(get, &get->record[i], clock_of(get, i)) &&
             (leader < 0 || is_better(&get->record[i], &get->record[leader])))
             leader = i;
     return leader;
 }
 
 // get_combine-5. An answer with fewer rows may know of a flush that the reader has missed.
-static int find_reader(const struct gr_node *node, const struct gr_get *get)
+static int find_reader(const struct gr_get *get)
 {
-    int leader = find_leader(node, get);
+    int leader = find_leader(get);
     for (int i = 0; i < get->list.n && leader >= 0; i++) {
         const struct gr_record *answer = &get->record[i];
         if (!has_answered(get, i) || (get->summaries >> i & 1))
             continue;
-        if ((includes_all(node, get, answer, clock_of(get, i)) &&
-                gr_folder_census(answer).rows == gr_folder_census(&get->record[leader]).rows) ||
-            !GR_RULE(node, SUMMARY_IGNORED))
+        if (includes_all(get, answer, clock_of(get, i)) &&
+            gr_folder_census(answer).rows == gr_folder_census(&get->record[leader]).rows)
             return i;
     }
     return -1;
@@ -211,7 +209,7 @@ static int find_reader(const struct gr_node *node, const struct gr_get *get)
 static bool own_includes_all(const struct gr_node *node, const struct gr_get *get)
 {
     int own = gr_preference_voted(&get->list, node->config.self);
-    return includes_all(node, get, has_answered(get, own) ? &get->record[own] : NULL,
+    return includes_all(get, has_answered(get, own) ? &get->record[own] : NULL,
         &node->partition[get->partition].clock);
 }
 
@@ -315,10 +313,10 @@ static enum gr_combined choose_round(
     if (options->coordinates && !options->is_behind)
         return GR_COMBINED_BEHIND;
     gr_probe(&node->probes, GR_PROBE_PARTS_DIVERGED);
-    bool counts = GR_RULE(node, LARGER_TOTAL) && (options->totals || !all_tell(node, get, merged));
+    bool counts = options->totals || !all_tell(node, get, merged);
     if (gr_scope_selects(&options->scope) && !counts)
         return GR_COMBINED_COLLECT;
-    return GR_RULE(node, LARGER_TOTAL) ? GR_COMBINED_RECOUNT : GR_COMBINED_OTHER;
+    return GR_COMBINED_RECOUNT;
 }
 
 enum gr_combined gr_combine(
@@ -331,7 +329,7 @@ enum gr_combined gr_combine(
     }
     if (get->summaries != 0) {
         gr_assert(get->summarizes && !anyhow);
-        int reader = find_reader(node, get);
+        int reader = find_reader(get);
         *ret = reader < 0 ? GR_RECORD_NOTHING : get->record[reader];
         return reader < 0 ? GR_COMBINED_AGAIN : GR_COMBINED_OTHER;
     }
@@ -348,7 +346,7 @@ enum gr_combined gr_combine(
         return GR_COMBINED_MERGED;
     if (options->coordinates && own_includes_all(node, get))
         return GR_COMBINED_OWN;
-    int leader = find_leader(node, get);
+    int leader = find_leader(get);
     if (leader < 0 || (options->coordinates && !options->is_behind))
         return choose_round(node, get, ret);
     *ret = get->record[leader];

@@ -38,7 +38,7 @@ static uint8_t find_unreachable(struct gr_node *node, const struct gr_get *get, 
         bool is_asked = get->state[i] == GR_GET_ASKED;
         if (!(positions >> i & 1))
             continue;
-        if (!gr_reach_is_reachable(node, voter) || (is_asked && !GR_RULE(node, SLOW_REPLACED))) {
+        if (!gr_reach_is_reachable(node, voter)) {
             unreachable |= (uint8_t)(1U << i);
             continue;
         }
@@ -59,8 +59,7 @@ static bool has_searched(const struct gr_node *node, const struct gr_get *get, u
         empty += get->substitute[i].position == position && get->substitute[i].is_empty;
     return empty >= get->list.n || (get->need.by_site && walk->away) ||
            (get->voted >> position & 1) ||
-           (walk->ended && !gr_get_awaits_fallback(node, get, position)) ||
-           !GR_RULE(node, HINTS_UNSOUGHT);
+           (walk->ended && !gr_get_awaits_fallback(node, get, position));
 }
 
 static bool has_answered(const struct gr_get_substitute *fallback)
@@ -88,7 +87,7 @@ static bool check_lone_answer(struct gr_node *node, struct gr_get *get, uint8_t 
 {
     uint8_t position = (uint8_t)__builtin_ctz(owners);
     if (gr_need_bits(owners) > 1 || !(owners & get->unverified) || get->options.anyhow ||
-        gr_value_exists(&get->record[position]) || !GR_RULE(node, LONE_BELIEVED))
+        gr_value_exists(&get->record[position]))
         return true;
     gr_get_set_aside(node, get, position);
     return false;
@@ -137,7 +136,7 @@ bool gr_get_needs_owner(struct gr_node *node, const struct gr_get *get)
     bool is_partial = false, is_slow = false;
     for (uint8_t i = 0; i < get->list.n; i++)
         is_partial |= is_partial_value(&get->hints[i]);
-    if (!is_partial || gr_get_positions(get, GR_GET_ANSWERED) != 0 || !GR_RULE(node, HINTS_ALONE))
+    if (!is_partial || gr_get_positions(get, GR_GET_ANSWERED) != 0)
         return false;
     for (uint8_t i = 0; i < get->list.n; i++) {
         is_slow |= get->state[i] == GR_GET_FAILED && get->error[i] == GR_ERR_BUSY;
@@ -157,8 +156,7 @@ bool gr_get_degrade(struct gr_node *node, struct gr_get *get)
     uint8_t owners = gr_get_positions(get, GR_GET_ANSWERED) & group->positions;
     uint8_t counted = gr_get_counted(get) & group->positions;
     if (get->is_degraded && get->need.count > 1)
-        return !get->answered && GR_RULE(node, REMOTE_AWAITED) &&
-               drop_remote_owner(node, get, owners);
+        return !get->answered && drop_remote_owner(node, get, owners);
     if (owners == 0 || gr_need_bits(counted) >= group->least || !may_degrade(node, get))
         return false;
     uint8_t missing = group->least - gr_need_bits(counted);

@@ -163,10 +163,9 @@ static struct gr_record merge_last(
     struct gr_census rest = merged.folder == NULL ? (struct gr_census){0} : merged.folder->rest;
     for (int i = 0; i < get->list.n; i++) {
         if (i != now->base && get->state[i] == GR_GET_ANSWERED)
-            merged =
-                gr_change_overlay(arena, &merged, &get->record[i], &names, node->config.canary);
+            merged = gr_change_overlay(arena, &merged, &get->record[i], &names);
         if (get->stood_in >> i & 1)
-            merged = gr_change_overlay(arena, &merged, &get->hints[i], &names, node->config.canary);
+            merged = gr_change_overlay(arena, &merged, &get->hints[i], &names);
     }
     if (corrects && !now->is_void)
         correct(&rest, lack);
@@ -183,8 +182,7 @@ struct gr_record gr_recount_combine(struct gr_node *node, const struct gr_get *g
         compare_tables(now, get);
     now->is_void |= get->list.n != now->list.n;
     for (uint8_t i = 0; i < now->list.n && !now->is_void; i++) // get_recount-1
-        now->is_void = get->list.voter[i] != now->list.voter[i] &&
-                       ((now->owners >> i & 1) || !GR_RULE(node, RECOUNT_ALL_SEATS));
+        now->is_void = get->list.voter[i] != now->list.voter[i] && (now->owners >> i & 1);
     if (now->is_void)
         return GR_RECORD_NOTHING;
     gr_assert((now->owners & ~gr_get_positions(get, GR_GET_ANSWERED)) == 0); // get_recount-1

@@ -65,7 +65,7 @@ static bool answer_at_once(struct gr_node *node, const struct gr_asker *asker,
     if (bound->source != node->config.self ||
         !gr_get_is_recent(bound, node->partition[partition].complete) ||
         !gr_replica_glance(node, &request->key, &GR_SCOPE_ALL, false, &record) ||
-        !gr_get_is_covered(node, bound, &record))
+        !gr_get_is_covered(bound, &record))
         return false;
     struct gr_result result = {.acks = 1,
         .primaries = 1,

@@ -17,7 +17,7 @@ int gr_get_steady_peer(
 {
     if (list->n <= 2 || gr_preference_voted(list, node->config.self) < 0)
         return -1;
-    if (gr_node_may_have_missed(node, partition) && GR_RULE(node, MARKED_STEADY)) // missed-3
+    if (gr_node_may_have_missed(node, partition)) // missed-3
         return -1;
     int best = -1;
     for (int i = 0; i < list->n; i++) {

@@ -114,11 +114,11 @@ static bool send_read(struct gr_node *node, const struct gr_get *get, uint16_t m
 // question stays, because the first answer may still come (get_bounded-1).
 void gr_get_ask_again(struct gr_node *node, const struct gr_get *get)
 {
-    for (uint8_t i = 0; i < get->list.n && GR_RULE(node, READ_ONCE); i++) {
+    for (uint8_t i = 0; i < get->list.n; i++) {
         uint16_t member = get->list.voter[i];
         bool is_awaited = get->state[i] == GR_GET_ASKED || (get->fetching >> i & 1);
-        bool is_free = get->options.is_locked && GR_RULE(node, LOCKED_GET_NEEDS_HEDGE);
-        if (is_awaited && member != node->config.self && (is_free || gr_hedge_take(node)))
+        if (is_awaited && member != node->config.self &&
+            (get->options.is_locked || gr_hedge_take(node)))
             (void)send_read(node, get, member, get->options.bare && !get->options.describes);
     }
 }
@@ -131,7 +131,7 @@ bool gr_get_ask(struct gr_node *node, struct gr_get *get, uint8_t position, bool
     uint16_t member = get->list.voter[position];
     gr_assert(get->list.held >> position & 1); // holder-1
     get->asked_at[position] = node->now;
-    if (get->options.coordinates && node->peer[member].was_slow && GR_RULE(node, SLOW_FETCH)) {
+    if (get->options.coordinates && node->peer[member].was_slow) {
         gr_assert(member != node->config.self); // get_targets-4
         bare = bare && get->options.bare;
     }
@@ -155,7 +155,7 @@ bool gr_get_passes_to_owner(const struct gr_node *node, const struct gr_get *get
 {
     uint16_t owner = get->list.member[position], voter = get->list.voter[position];
     bool is_source = get->bounded != NULL && get->bounded->position == position;
-    if (owner == voter || is_source || get->options.explain || !GR_RULE(node, SUCCESSOR_UNASKED))
+    if (owner == voter || is_source || get->options.explain)
         return false;
     return (owner != node->config.self || gr_holder_shows(node, get->partition)) &&
            (!gr_quorum_by_site(get->options.r) || gr_ring_same_site(node->ring, owner, voter));
@@ -211,8 +211,7 @@ static int next_position(struct gr_node *node, const struct gr_get *get)
     bool any = gr_need_met(&get->need, may) || get->options.pr > 0 || get->options.explain;
     // get_degraded-1 needs the answer of an owner, even if a hint has filled its position meanwhile.
     any |= get->voted != 0 &&
-           gr_get_count(get, GR_GET_ANSWERED) + gr_get_count(get, GR_GET_ASKED) == 0 &&
-           GR_RULE(node, OWNER_UNASKED);
+           gr_get_count(get, GR_GET_ANSWERED) + gr_get_count(get, GR_GET_ASKED) == 0;
     int best = -1;
     bool best_helps = false;
     for (int i = 0; i < get->list.n; i++) {
@@ -362,8 +361,7 @@ bool gr_get_ask_next(struct gr_node *node, struct gr_get *get)
 bool gr_get_replace_late(struct gr_node *node, struct gr_get *get)
 {
     uint64_t id = get->call.id;
-    while (gr_get_depends_on_late(node, get) && GR_RULE(node, HEDGE_ONCE) &&
-           gr_get_ask_next(node, get)) {
+    while (gr_get_depends_on_late(node, get) && gr_get_ask_next(node, get)) {
         gr_hedge_spend(node);
         get = gr_call_find(node, GR_CALL_GET, id);
         if (get == NULL || get->answered)
@@ -446,19 +444,16 @@ bool gr_get_leave_out_silent(struct gr_node *node, struct gr_get *get)
     uint8_t others = (get->fetching & silent ? owners : gr_get_counted(get)) & ~silent;
     // A strict read needs its source or all owners (get_bounded-3), so it waits for a value that may come.
     bool is_strict = get->bounded != NULL && get->bounded->bound.freshness == GR_FRESH_STRICT &&
-                     ((get->fetching & silent) || !GR_RULE(node, STRICT_KEEPS)) &&
-                     GR_RULE(node, NEED_LOWERED);
-    if (silent == 0 || (is_strict && GR_RULE(node, STRICT_LEAVES)) || get->replaced != 0 ||
-        !gr_need_met(&get->need, others) ||
-        gr_need_bits(owners) - gr_need_bits(silent) < get->options.pr ||
-        !GR_RULE(node, SILENT_KEPT))
+                     (get->fetching & silent);
+    if (silent == 0 || is_strict || get->replaced != 0 || !gr_need_met(&get->need, others) ||
+        gr_need_bits(owners) - gr_need_bits(silent) < get->options.pr)
         return false;
     gr_probe(&node->probes, GR_PROBE_GET_LEFT_OUT);
     for (uint8_t i = 0; i < GR_REPLICAS_MAX; i++) {
         if (!(silent >> i & 1))
             continue;
         gr_assert(get->failed_fetch[i]); // it was asked for the value
-        bool may_answer = (get->fetching >> i & 1) && GR_RULE(node, LATE_VALUE_DROPPED);
+        bool may_answer = get->fetching >> i & 1;
         get->state[i] = may_answer ? GR_GET_ASKED : GR_GET_FAILED;
         get->error[i] = GR_ERR_TIMEOUT;
     }
@@ -480,7 +475,7 @@ bool gr_get_awaits_others(struct gr_node *node, struct gr_get *get)
     gr_assert(!get->answered && !get->awaits_others);
     struct gr_instant until = {GR_MIN(get->call.asker.waits_until.ns, get->call.deadline.ns)};
     if ((get->unmarked & gr_get_positions(get, GR_GET_ANSWERED)) != 0 || get->bounded != NULL ||
-        gr_instant_reached(node->now, until) || !GR_RULE(node, MARKED_SUFFICE))
+        gr_instant_reached(node->now, until))
         return false;
     for (uint8_t i = 0; i < get->list.n; i++) {
         uint16_t owner = get->list.voter[i];

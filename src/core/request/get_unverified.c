@@ -5,12 +5,12 @@
 
 enum { RETRY_MS = 5 };
 
-static bool is_disputed(const struct gr_node *node, const struct gr_get *get, uint8_t position)
+static bool is_disputed(const struct gr_get *get, uint8_t position)
 {
     const struct gr_record *state = &get->record[position];
     for (uint8_t i = 0; i < get->list.n; i++)
         if (i != position && get->state[i] == GR_GET_ANSWERED &&
-            gr_unverified_is_disputed(node, state, &get->record[i]))
+            gr_unverified_is_disputed(state, &get->record[i]))
             return true;
     return false;
 }
@@ -30,7 +30,6 @@ void gr_get_set_aside(struct gr_node *node, struct gr_get *get, uint8_t position
 void gr_get_check_unverified(struct gr_node *node, struct gr_get *get)
 {
     for (uint8_t i = 0; i < get->list.n; i++)
-        if ((get->unverified >> i & 1) && get->state[i] == GR_GET_ANSWERED &&
-            is_disputed(node, get, i))
+        if ((get->unverified >> i & 1) && get->state[i] == GR_GET_ANSWERED && is_disputed(get, i))
             gr_get_set_aside(node, get, i);
 }

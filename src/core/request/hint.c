@@ -157,7 +157,7 @@ static void note_gone(struct gr_node *node)
     uint64_t count = 0;
     for (uint32_t i = 0; i < node->owed_count; i++)
         count += node->owed[i]->count;
-    if (count == 0 || !GR_RULE(node, HINT_FILTER_EARLY))
+    if (count == 0)
         gr_hint_filter_clear(node);
     if (count > 0)
         return;
@@ -266,7 +266,7 @@ static uint32_t page_hints(const struct gr_node *node, const struct gr_owed *owe
     gr_assert(owed->count > 0);
     uint32_t free_calls = node->config.calls_max - GR_MIN(node->call_count, node->config.calls_max);
     uint32_t most = GR_MIN(node->config.index_page_rows / 4, free_calls / 32);
-    if (is_up(node, owed) && GR_RULE(node, NO_WINDOW))
+    if (is_up(node, owed))
         most = GR_MIN(most, owed->window);
     uint64_t fitting = GR_PAGE_BYTES / GR_MAX(owed->bytes / owed->count, ROW_BYTES) + 1;
     return (uint32_t)GR_MIN(fitting, GR_MAX(most, PAGE_HINTS_MIN));
@@ -605,7 +605,7 @@ void gr_hint_on_link(struct gr_node *node, uint16_t peer)
     struct gr_owed *owed = gr_hint_owed(node, node->ring->member[peer].id);
     owed->window = 0; // hint-10
     owed->fastest.ns = 0;
-    if (owed->count > 0 && GR_RULE(node, HINT_CREDIT_SAVED))
+    if (owed->count > 0)
         node->throttle.credit[GR_WORK_HINTS] = 0;
     deliver_soon(node, owed, (int64_t)gr_random_below(&node->random, SPREAD_MS));
 }
@@ -633,7 +633,7 @@ void gr_hint_on_message(struct gr_node *node, uint16_t peer, const struct gr_mes
     int owner = gr_ring_find(node->ring, message->owed_to);
     bool reads = message->type == GR_MSG_READ;
     bool owes = owner >= 0 && owner != node->config.self;
-    if (reads || !GR_RULE(node, HINT_RING_BOUND)) // hint-9
+    if (reads) // hint-9
         owes = owes && gr_ring_position(node->ring, partition, (uint16_t)owner) >= 0 &&
                !gr_holder_owns(node, partition);
     enum gr_err err = owes ? GR_OK : GR_ERR_NOT_OWNER;

@@ -45,8 +45,7 @@ void gr_hint_filter_clear(struct gr_node *node)
 // hint_read-1.
 static bool may_have_hints(const struct gr_node *node, const struct gr_key *key)
 {
-    gr_assert(
-        node->hint_filter != NULL || node->hint_bytes == 0 || !GR_RULE(node, HINT_FILTER_EARLY));
+    gr_assert(node->hint_filter != NULL || node->hint_bytes == 0);
     return node->hint_filter != NULL &&
            (node->hint_filter[key->hash / 8 % FILTER_BYTES] >> key->hash % 8 & 1);
 }
@@ -123,7 +122,7 @@ static enum gr_err merge_hints(struct gr_node *node, const struct hint_read *rea
         return GR_ERR_NOT_FOUND; // it cannot vote, but a degraded read can count it
     struct gr_record merged = merge_all(&node->scratch, event->hint, event->hint_count);
     *ret = read->bare ? gr_record_copy(&node->scratch, &merged, true) : merged;
-    bool votes = event->hint_count == 0 || !GR_RULE(node, DEGRADED_VOTES);
+    bool votes = event->hint_count == 0;
     for (uint32_t i = 0; i < event->hint_count; i++)
         votes |= !event->hint[i].degraded;
     return votes ? GR_OK : GR_ERR_NOT_FOUND;
@@ -134,8 +133,8 @@ static void on_read(struct gr_node *node, struct hint_read *read, const struct g
     struct gr_message state = {.type = GR_MSG_STATE, .id = read->peer_call, .bare = read->bare};
     state.status = merge_hints(node, read, event, &state.record);
     bool has_hints = gr_hint_is_shown(state.status, &state.record);
-    if (GR_RULE(node, FLUSH_UNSHARED)) // the only owner that answers may have missed a flush
-        state.floors = node->partition[read->partition].floors;
+    // The only owner that answers may have missed a flush.
+    state.floors = node->partition[read->partition].floors;
     gr_node_foreground(node, read->since);
     struct gr_clock dots = {0};
     for (uint32_t i = 0; i < event->hint_count && has_hints; i++)

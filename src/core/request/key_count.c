@@ -74,7 +74,7 @@ static struct gr_instant late_at(
 static void set_timer(struct gr_node *node, struct count *count)
 {
     struct gr_instant at = count->call.deadline;
-    for (uint16_t m = 0; m < count->members && GR_RULE(node, COUNT_UNHEDGED); m++)
+    for (uint16_t m = 0; m < count->members; m++)
         if (count->member[m] == ASKED && late_at(node, count, m).ns > node->now.ns)
             at.ns = GR_MIN(at.ns, late_at(node, count, m).ns);
     gr_timer_set(&node->timers, &count->call.timer, at);

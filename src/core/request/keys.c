@@ -80,8 +80,7 @@ static const struct gr_entry *without_flushed(
     for (uint32_t i = 0; i < event->entry_count; i++) {
         entry[i] = event->entry[i];
         bool is_summary = gr_listing_is_summary(&entry[i].record); // keys-8
-        if (is_summary ? GR_RULE(node, SUMMARY_FLUSHED)
-                       : gr_steps_predates_flush(node, partition, &entry[i].key, &entry[i].record))
+        if (is_summary || gr_steps_predates_flush(node, partition, &entry[i].key, &entry[i].record))
             entry[i].record = gr_folder_with_rest(&node->scratch, &entry[i].record,
                 &(struct gr_census){.rows = 1, .paged = !is_summary});
     }
@@ -229,7 +228,7 @@ static bool is_settled(
     const struct gr_entry *entry = &scan->page[position].entry[at];
     struct gr_value value = gr_value_of(&node->scratch, &entry->record, node->wall);
     bool settled = gr_value_tells(&entry->record, &value);
-    for (uint8_t i = 0; i < scan->list.n && settled && GR_RULE(node, SUMMARY_UNMERGED); i++) {
+    for (uint8_t i = 0; i < scan->list.n && settled; i++) {
         const struct page *other = &scan->page[i];
         if (other->state != ANSWERED || i == position)
             continue;
@@ -270,7 +269,7 @@ static int find_disputed(struct gr_node *node, struct gr_keys *scan, gr_cursor e
                 state[i] = take_state(node, &scan->page[i], key);
         for (uint8_t i = 0; i < scan->list.n; i++)
             for (uint8_t k = 0; k < scan->list.n && scan->page[i].unverified; k++)
-                found = gr_unverified_is_disputed(node, &state[i], &state[k]) ? i : found;
+                found = gr_unverified_is_disputed(&state[i], &state[k]) ? i : found;
         if (found >= 0)
             gr_unverified_report(node, scan->list.voter[found], key);
     }
@@ -289,9 +288,9 @@ static struct gr_record merge_states(
     bool is_behind = gr_context_includes(&other->context, &paged->context);
     if (is_behind || (paged->count == 0 && gr_change_can_clear(paged)))
         return *other;
-    return other->count == 0 ? *paged // value-5
-                             : gr_change_overlay(&node->scratch, paged, other,
-                                   &(struct gr_scope){0}, node->config.canary);
+    return other->count == 0
+               ? *paged // value-5
+               : gr_change_overlay(&node->scratch, paged, other, &(struct gr_scope){0});
 }
 
 // keys-3, for one key: what R holders say of it together.
@@ -440,7 +439,7 @@ static void ask_more(struct gr_node *node, struct gr_keys *scan)
     }
     struct gr_instant at =
         scan->pauses ? gr_instant_after(node->now, gr_span_ms(RETRY_MS)) : scan->call.deadline;
-    for (uint8_t i = 0; i < scan->list.n && !scan->pauses && GR_RULE(node, SCAN_UNHEDGED); i++)
+    for (uint8_t i = 0; i < scan->list.n && !scan->pauses; i++)
         if (scan->page[i].state == ASKED)
             at.ns = GR_MIN(at.ns, late_at(node, scan, i).ns);
     gr_timer_set(&node->timers, &scan->call.timer, at);

@@ -142,8 +142,7 @@ static void finish(struct gr_node *node, struct gr_put *put, enum gr_outcome out
 // and context are given back.
 static void release(struct gr_node *node, struct gr_put *put)
 {
-    if (!put->answered || put->released || gr_sloppy_open(put) ||
-        gr_sloppy_awaits_report(node, put))
+    if (!put->answered || put->released || gr_sloppy_open(put) || gr_sloppy_awaits_report(put))
         return;
     gr_assert(put->state == GR_PUT_SENT); // its turn would need key and value
     gr_arena_deinit(&put->call.arena);
@@ -162,7 +161,7 @@ void gr_put_count_votes(struct gr_node *node, struct gr_put *put)
 {
     gr_assert(put->state == GR_PUT_SENT);
     const struct gr_quorum *quorum = &put->quorum;
-    bool settled = gr_quorum_settled(quorum) && !gr_sloppy_awaits_report(node, put);
+    bool settled = gr_quorum_settled(quorum) && !gr_sloppy_awaits_report(put);
     bool met = gr_quorum_met(quorum);
     if (put->answered) {
         if (quorum->yes > put->acks_told || quorum->durable > put->durable_told) {
@@ -337,7 +336,7 @@ static enum gr_err sign(struct gr_node *node, struct gr_put *put, enum gr_err wh
     if (gr_dots_are_closed(node, &put->key))
         return GR_ERR_STRICT_CLOSED;
     // put-10.
-    bool has_left = !gr_holder_takes(node, put->partition) && GR_RULE(node, LEAVER_REFUSES);
+    bool has_left = !gr_holder_takes(node, put->partition);
     if (!put->write.ownerless && gr_put_may_draw(node, &put->list) && !has_left)
         return GR_ERR_UNREACHABLE; // an owner knows why it could not draw it
     if (!gr_put_attendance(node, put->partition, &put->list, &put->write, &put->need).enough)
@@ -364,7 +363,7 @@ static enum gr_err sign(struct gr_node *node, struct gr_put *put, enum gr_err wh
 // When another way is tried, or the put ends. This node's own store is given as long as there is.
 static struct gr_instant late_at(const struct gr_node *node, const struct gr_put *put)
 {
-    bool issues = put->add == GR_ADD_TICKET && GR_RULE(node, TOKEN_WAITS); // put-11
+    bool issues = put->add == GR_ADD_TICKET; // put-11
     if (put->awaited == 0 || (put->target == node->config.self && !put->blocked) ||
         (adds(put) && !issues))
         return put->call.deadline;
@@ -455,8 +454,7 @@ static void next_counter(struct gr_node *node, struct gr_put *put, enum gr_err w
     if (put->add == GR_ADD_TICKET && put->awaited != 0 && !hopeless) // put-11
         return;
     // Only the owner that issued the token gets as far as the value, and it has not counted it.
-    bool certain = why == GR_ERR_OLD_TICKET ||
-                   (gr_err_info(why)->class == GR_CLASS_CALLER && GR_RULE(node, REFUSAL_DOUBTED));
+    bool certain = why == GR_ERR_OLD_TICKET || gr_err_info(why)->class == GR_CLASS_CALLER;
     if (put->doubted && !certain)
         finish(node, put, GR_INDETERMINATE, GR_ERR_NO_TICKET, 0);
     else
@@ -521,7 +519,7 @@ void gr_put_on_link_down(struct gr_node *node, struct gr_call *call, uint16_t pe
     bool counts = adds(put) && put->add != GR_ADD_TICKET;
     if (counts && put->write.count->once.counter != 0)
         next_owner(node, put, GR_ERR_NO_TICKET);
-    else if (counts && GR_RULE(node, COUNT_AGAIN))
+    else if (counts)
         finish(node, put, GR_INDETERMINATE, GR_ERR_WRITE_QUORUM, 0); // put-7
     else
         next_owner(node, put, GR_ERR_UNREACHABLE);
@@ -546,8 +544,7 @@ static void draw_is_late(struct gr_node *node, struct gr_put *put)
         return;
     gr_hedge_spend(node);
     at = put->call.deadline;
-    if (GR_RULE(node, DOT_AWAITED)) // put-12
-        at.ns = GR_MIN(at.ns, node->now.ns + node->config.failover_timeout.ns);
+    at.ns = GR_MIN(at.ns, node->now.ns + node->config.failover_timeout.ns); // put-12
     gr_timer_set(&node->timers, &put->call.timer, at);
     next_owner(node, put, GR_ERR_UNREACHABLE);
 }
@@ -585,7 +582,7 @@ void gr_put_timer(struct gr_node *node, struct gr_call *call)
     }
     if (put->spread_until.ns == 0 && gr_call_goes_on(node, call, heard(node, put))) {
         gr_timer_set(&node->timers, &call->timer, call->deadline);
-        if (put->state == GR_PUT_WAITING && !adds(put) && GR_RULE(node, DOT_AWAITED)) { // put-12
+        if (put->state == GR_PUT_WAITING && !adds(put)) { // put-12
             put->tried &= (uint8_t)~put->awaited;
             draw_is_late(node, put);
         }

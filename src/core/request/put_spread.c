@@ -71,7 +71,7 @@ static uint8_t count_hosts(struct gr_node *node, struct gr_put *put, bool or_wil
     for (const struct gr_asked *asked = put->asked; asked < put->asked + put->asked_count; asked++)
         if (asked->applied || asked->durable || (or_will && is_expected(node, put, asked)))
             add_host(node, &hosts, asked->member);
-    for (uint8_t i = 0; i < put->list.n && or_will && GR_RULE(node, FALLBACK_UNAWAITED); i++) {
+    for (uint8_t i = 0; i < put->list.n && or_will; i++) {
         int next = next_fallback(node, put, i);
         if (next >= 0)
             add_host(node, &hosts, (uint16_t)next);
@@ -83,7 +83,7 @@ static uint8_t count_hosts(struct gr_node *node, struct gr_put *put, bool or_wil
 static struct gr_instant owner_awaited_until(
     const struct gr_node *node, const struct gr_put *put, uint8_t wanted)
 {
-    if (put->quorum.primary >= wanted || !GR_RULE(node, RESTART_SLOPPY))
+    if (put->quorum.primary >= wanted)
         return (struct gr_instant){0};
     bool restarts = false, is_coming = expects_own(put);
     for (uint8_t i = 0; i < put->list.n; i++)

@@ -93,9 +93,7 @@ static struct gr_copy copy_of(
         .state = asked->durable  ? GR_COPY_SYNCED
                  : asked->stored ? GR_COPY_STORED
                                  : GR_COPY_ABSENT,
-        .is_awaited =
-            (!asked->answered || asked->applied) && // durability-1
-            (asked->member == put->list.voter[asked->position] || GR_RULE(node, SPARE_UNAWAITED))};
+        .is_awaited = !asked->answered || asked->applied}; // durability-1
     if (gr_site_voter(node, &put->list, asked->position, asked->member) == GR_VOTER_OWNER)
         copy.role = GR_COPY_OWNER;
     for (uint8_t i = 0; i < put->list.n; i++)
@@ -115,7 +113,7 @@ static bool derive_votes(struct gr_node *node, struct gr_put *put)
     for (uint8_t i = 0; i < put->list.n; i++) {
         const struct gr_seat *seat = &put->seat[i];
         bool is_closed = seat->closed || (seat->late && put->released);
-        seats.closed |= (uint8_t)((is_closed && GR_RULE(node, SPARE_WITHHELD)) << i);
+        seats.closed |= (uint8_t)(is_closed << i);
         seats.doubtful |= (uint8_t)(seat->doubtful << i);
     }
     seats.must_sync = node->config.durability == GR_DURABILITY_BUFFERED && !gr_sloppy_has_own(put);
@@ -124,7 +122,7 @@ static bool derive_votes(struct gr_node *node, struct gr_put *put)
     for (; count < put->asked_count; count++)
         copy[count] = copy_of(node, put, &put->asked[count]);
     if (gr_sloppy_has_own(put)) {
-        gr_assert(gr_sloppy_find(put, node->config.self) == NULL || !GR_RULE(node, SELF_FALLBACK));
+        gr_assert(gr_sloppy_find(put, node->config.self) == NULL);
         copy[count++] = (struct gr_copy){.position = put->own,
             .role = GR_COPY_OWNER,
             .state = put->own_copy,
@@ -137,7 +135,7 @@ static bool derive_votes(struct gr_node *node, struct gr_put *put)
         gr_probe(&node->probes, GR_PROBE_PUT_SPARE);
         gr_assert(loans.copy[i] < put->asked_count); // this node's replica has its own seat
         struct gr_asked *lender = &put->asked[loans.copy[i]];
-        if (!put->released && is_fallback(put, lender) && GR_RULE(node, LOAN_UNKEPT))
+        if (!put->released && is_fallback(put, lender))
             gr_sloppy_add_hint(node, put, lender, i); // sloppy_quorum-8
     }
     return true;
@@ -186,8 +184,6 @@ static void keep_too(struct gr_node *node, struct gr_put *put, uint8_t position)
     gr_assert(!put->released && position != put->own);
     gr_assert(put->seat[position].closed); // sloppy_quorum-8
     struct gr_asked *keeper = NULL;
-    if (!GR_RULE(node, UNKEPT))
-        return;
     for (int i = 0; i < put->asked_count; i++) {
         struct gr_asked *asked = &put->asked[i];
         bool stands_in = asked->position != position && is_fallback(put, asked) &&
@@ -212,8 +208,8 @@ static void stand_in(struct gr_node *node, struct gr_put *put, uint8_t position)
     if (first && on_newcomer(node, put, position))
         return;
     while (!seat->closed && !put->released) {
-        int next = gr_site_next_fallback(node, put->partition, put->list.voter[position],
-            &seat->walk, !gr_sloppy_has_own(put) || !GR_RULE(node, SELF_FALLBACK));
+        int next = gr_site_next_fallback(
+            node, put->partition, put->list.voter[position], &seat->walk, !gr_sloppy_has_own(put));
         if (next < 0 || put->asked_count == GR_ASKED_MAX) {
             seat->closed = true;
             keep_too(node, put, position);
@@ -236,11 +232,10 @@ bool gr_sloppy_open(const struct gr_put *put)
     return false;
 }
 
-bool gr_sloppy_awaits_report(const struct gr_node *node, const struct gr_put *put)
+bool gr_sloppy_awaits_report(const struct gr_put *put)
 {
     if (!put->write.plain ||
-        put->quorum.primary >= GR_MIN(gr_need_total(&put->need), put->list.n / 2 + 1) ||
-        !GR_RULE(node, LATE_REPORT))
+        put->quorum.primary >= GR_MIN(gr_need_total(&put->need), put->list.n / 2 + 1))
         return false;
     for (const struct gr_asked *asked = put->asked; asked < put->asked + put->asked_count; asked++)
         if (!asked->answered && asked->member == put->list.voter[asked->position])
@@ -280,11 +275,11 @@ static void set_timer(struct gr_node *node, struct gr_put *put)
 }
 
 // sloppy_quorum-9. False: the seat has no such voter, or it is a fallback node already.
-static bool demote_voter(struct gr_node *node, struct gr_put *put, uint8_t position)
+static bool demote_voter(struct gr_put *put, uint8_t position)
 {
     struct gr_seat *seat = &put->seat[position];
     if (put->list.voter[position] == put->list.member[position] || seat->voter_left ||
-        put->released || !GR_RULE(node, LEAVER_UNUSED))
+        put->released)
         return false;
     seat->voter_left = true;
     put->list.held &= (uint8_t)~(1U << position); // sloppy_quorum-2
@@ -299,7 +294,7 @@ static void fill_seat(struct gr_node *node, struct gr_put *put, uint8_t position
         (void)gr_sloppy_ask(node, put, owner, position);
     if (voter == node->config.self && position != put->own &&
         !gr_holder_takes(node, put->partition))
-        (void)demote_voter(node, put, position);
+        (void)demote_voter(put, position);
     if (position == put->own || gr_sloppy_find(put, voter) != NULL)
         return;
     bool defers = gr_health_is_backlogged(node, voter) && put->asked_count < GR_ASKED_MAX;
@@ -344,7 +339,7 @@ static bool awaits_stalled(struct gr_node *node, struct gr_put *put, struct gr_a
 {
     struct gr_instant at = gr_instant_after(node->now, gr_span_ms(STALL_MS));
     if (put->answered || asked->member == node->config.self ||
-        at.ns >= put->call.begun.ns + put->timeout.ns || !GR_RULE(node, STALL_FINAL))
+        at.ns >= put->call.begun.ns + put->timeout.ns)
         return false;
     asked->is_stalled = true;
     put->retry_at = at;
@@ -375,10 +370,10 @@ static void on_answer(
     if (first && peer != node->config.self)
         gr_peer_answered(node, peer, GR_ASK_WRITE, asked->asked_at);
     bool lacks_value = // sloppy_quorum-13
-        status == GR_ERR_NOT_FOUND && !put->released && GR_RULE(node, TOUCH_UNSENT);
+        status == GR_ERR_NOT_FOUND && !put->released;
     if (first &&
         (lacks_value || (status == GR_ERR_NOT_OWNER && peer == put->list.voter[position] &&
-                            !is_voted(put, position) && demote_voter(node, put, position))) &&
+                            !is_voted(put, position) && demote_voter(put, position))) &&
         gr_sloppy_send(node, put, peer, position)) {
         asked->via = lacks_value ? peer : asked->via;
         asked->asked_at = node->now;
@@ -429,7 +424,7 @@ static int seat_for(const struct gr_node *node, const struct gr_put *put, uint16
 // sloppy_quorum-11.
 void gr_sloppy_on_link_up(struct gr_node *node, struct gr_put *put, uint16_t peer)
 {
-    if (put->state != GR_PUT_SENT || put->answered || !GR_RULE(node, RETURN_UNUSED))
+    if (put->state != GR_PUT_SENT || put->answered)
         return;
     struct gr_asked *asked = gr_sloppy_find(put, peer);
     // A walk may have skipped this peer. Restarting it asks no node twice.

@@ -162,8 +162,7 @@ bool gr_sloppy_bypass(struct gr_node *node, struct gr_put *put, uint8_t position
     bool relayed = asked->via != asked->member && !asked->answered && !put->released;
     asked->via = asked->member;
     seat->doubtful |= relayed; // what was passed on may still come, whatever it says to this one
-    if (!relayed || !GR_RULE(node, RELAY_NOT_BYPASSED) ||
-        !gr_sloppy_send(node, put, asked->member, position))
+    if (!relayed || !gr_sloppy_send(node, put, asked->member, position))
         return false;
     gr_probe(&node->probes, GR_PROBE_PUT_RELAY_BYPASSED);
     asked->asked_at = node->now;

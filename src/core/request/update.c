@@ -77,8 +77,7 @@ static void start_set(struct gr_node *node, const struct gr_asker *asker,
         write.context = read->context;
         write.shares = gr_change_remains(&node->scratch, read);
     }
-    if (read == NULL && !gr_instant_reached(node->now, asker->waits_until) &&
-        GR_RULE(node, SET_UNREAD))
+    if (read == NULL && !gr_instant_reached(node->now, asker->waits_until))
         write.read_first = read_before_set;
     put(node, asker, request, &write);
 }

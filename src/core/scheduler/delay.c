@@ -55,8 +55,7 @@ void gr_timing_start(struct gr_scheduler *scheduler, struct gr_timing *timing,
     if (request->op > GR_OP_UPDATE || request->transaction.continues)
         return;
     bool *is_key_timed = NULL;
-    if ((request->op == GR_OP_UPDATE || request->transaction.number != 0) &&
-        GR_RULE_OF(scheduler->canary, LOCK_WAITS_TIMED)) {
+    if (request->op == GR_OP_UPDATE || request->transaction.number != 0) {
         is_key_timed = &scheduler->delay.is_key_timed[request->key.hash % GR_DELAY_KEYS];
         if (*is_key_timed)
             return;
@@ -78,7 +77,7 @@ void gr_delay_sample(struct gr_scheduler *scheduler, struct gr_span latency, int
 {
     struct gr_delay *delay = &scheduler->delay;
     int64_t us = GR_MAX(latency.ns / 1000 - delay->base_us - cost * US_PER_COST, 0);
-    if (delay->base_us > NEAR_US && GR_RULE_OF(scheduler->canary, DISTANCE_IGNORED))
+    if (delay->base_us > NEAR_US)
         us = us * NEAR_US / delay->base_us;
     delay->sample_us += GR_MIN(us, SAMPLE_US_MAX) * GR_DELAY_ONE;
     delay->samples += GR_DELAY_ONE;

@@ -9,7 +9,6 @@
 #define GR_CORE_SCHEDULER_H
 
 #include "base/list.h"
-#include "core/canary.h"
 #include "core/request.h"
 
 // The sums fade with a time constant of GR_DELAY_WINDOW_US. They count in GR_DELAY_ONE.
@@ -63,7 +62,6 @@ struct gr_start {
 
 struct gr_scheduler {
     // Set by the host. All other fields begin zeroed.
-    enum gr_canary canary;
     struct gr_span queue_wait_max;
     bool peers_are_quiet; // share-4. No peer has a light connection.
     bool is_draining;     // share-5

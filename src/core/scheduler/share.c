@@ -81,18 +81,16 @@ static int64_t cost_in_flight(const struct gr_account *account)
 // share-3.
 static bool is_window_full(const struct gr_scheduler *scheduler, int64_t cost)
 {
-    if (cost < scheduler->small_window || !GR_RULE_OF(scheduler->canary, WINDOW_UNLIMITED))
+    if (cost < scheduler->small_window)
         return false;
     return cost >= scheduler->window ||
-           (scheduler->cost_in_flight >= WHOLE_SHARES * scheduler->window &&
-               GR_RULE_OF(scheduler->canary, WINDOWS_ADD_UP));
+           scheduler->cost_in_flight >= WHOLE_SHARES * scheduler->window;
 }
 
 // share-2. The account keeps its credit, and earns at the other rate from now on.
 static void choose_rate(const struct gr_scheduler *scheduler, struct gr_account *account)
 {
-    bool divides =
-        gr_account_is_slowed(account, scheduler->now) || !GR_RULE_OF(scheduler->canary, ALL_DIVIDE);
+    bool divides = gr_account_is_slowed(account, scheduler->now);
     account->spent += scheduler->allowed[divides] - scheduler->allowed[account->divides];
     account->divides = divides;
 }
@@ -102,8 +100,7 @@ static void charge(struct gr_scheduler *scheduler, struct gr_account *account, i
 {
     int64_t allowed = scheduler->allowed[account->divides];
     account->spent = GR_MAX(account->spent, allowed - scheduler->burst * UNIT) + cost * UNIT;
-    if (account->spent > allowed && !account->link.in &&
-        GR_RULE_OF(scheduler->canary, SHARE_UNLIMITED)) {
+    if (account->spent > allowed && !account->link.in) {
         account->slowed_at = scheduler->now;
         gr_list_append(&scheduler->waiting, &account->link);
     }
@@ -117,9 +114,7 @@ static void charge(struct gr_scheduler *scheduler, struct gr_account *account, i
 static bool spends_little(const struct gr_scheduler *scheduler, const struct gr_account *account)
 {
     int64_t age_ns = GR_MIN(scheduler->now.ns - account->began.ns, (int64_t)SECOND_NS);
-    int64_t heaviest = GR_RULE_OF(scheduler->canary, BUSY_IS_HEAVY)
-                           ? GR_MAX(scheduler->heaviest[0], scheduler->heaviest[1])
-                           : 0;
+    int64_t heaviest = GR_MAX(scheduler->heaviest[0], scheduler->heaviest[1]);
     int64_t most = GR_MAX(LIGHT_RATE, heaviest / LIGHT_PARTS) * age_ns / SECOND_NS;
     return account->cost_of_second[1] < most &&
            account->cost_of_second[0] + cost_in_flight(account) < most;
@@ -129,8 +124,7 @@ static bool spends_little(const struct gr_scheduler *scheduler, const struct gr_
 static void note_weight(struct gr_scheduler *scheduler, struct gr_account *account, int64_t cost)
 {
     struct gr_instant until = {scheduler->now.ns + SECOND_NS};
-    if (cost > LIGHT_COST &&
-        !(spends_little(scheduler, account) && GR_RULE_OF(scheduler->canary, DELAYED_IS_HEAVY))) {
+    if (cost > LIGHT_COST && !spends_little(scheduler, account)) {
         account->heavy_until = until;
         if (scheduler->latest_light == account)
             scheduler->light_until = scheduler->others_light_until;
@@ -183,7 +177,7 @@ void gr_account_end(struct gr_scheduler *scheduler, struct gr_account *account,
     int64_t charged = in_flight->cost / in_flight->count--, cost = charged;
     in_flight->cost -= charged;
     scheduler->cost_in_flight -= charged;
-    if (!writes && result->err == GR_OK && GR_RULE_OF(scheduler->canary, READS_UNCOUNTED))
+    if (!writes && result->err == GR_OK)
         cost = account->read_cost = cost_of_read(result);
     charge(scheduler, account, cost - charged);
     count_cost(scheduler, account, cost);
@@ -234,14 +228,12 @@ static int64_t within_limits(const struct gr_scheduler *scheduler, int64_t rate)
 static void set_limits(struct gr_scheduler *scheduler)
 {
     const struct gr_delay *delay = &scheduler->delay;
-    bool is_quiet = !gr_scheduler_has_light(scheduler) &&
-                    GR_RULE_OF(scheduler->canary, NEVER_QUIET) &&
-                    (scheduler->peers_are_quiet || !GR_RULE_OF(scheduler->canary, QUIET_LOCALLY));
+    bool is_quiet = !gr_scheduler_has_light(scheduler) && scheduler->peers_are_quiet;
     int64_t factor = is_quiet ? QUIET_FACTOR : 1, us = GR_MAX(delay->us / factor, 1);
     int64_t spent = delay->cost / GR_DELAY_ONE * (SECOND_US / GR_DELAY_WINDOW_US);
     int64_t rate = GR_MAX(spent, PAR_RATE) * PAR_US * PAR_US / (us * us);
     scheduler->rate[false] = within_limits(scheduler, rate);
-    if (!is_quiet && GR_RULE_OF(scheduler->canary, SHARES_ADD_UP))
+    if (!is_quiet)
         rate = rate * WHOLE_SHARES / GR_MAX(scheduler->slowed_count, (uint32_t)WHOLE_SHARES);
     scheduler->rate[true] = within_limits(scheduler, rate);
     scheduler->burst =
@@ -257,8 +249,7 @@ static void resume_accounts(struct gr_scheduler *scheduler)
         struct gr_account *account =
             GR_CONTAINER(gr_list_take(&scheduler->waiting), struct gr_account, link);
         int64_t waited_ns = scheduler->now.ns - account->slowed_at.ns;
-        if (waited_ns >= gr_span_ms(WAIT_MS_MAX).ns &&
-            GR_RULE_OF(scheduler->canary, DEBT_KEPT)) // share-5
+        if (waited_ns >= gr_span_ms(WAIT_MS_MAX).ns) // share-5
             account->spent = GR_MIN(account->spent, resumes_at);
         if (account->spent > resumes_at) {
             gr_list_append(&scheduler->waiting, &account->link);

@@ -29,9 +29,7 @@ static bool is_full(const struct gr_scheduler *scheduler)
     if (scheduler->in_flight < IN_FLIGHT_MIN || !gr_scheduler_is_overloaded(scheduler))
         return false;
     int64_t latency_us = gr_delay_scale(delay, 2 * (int64_t)OVERLOAD_US);
-    return scheduler->in_flight >=
-               delay->answers / GR_DELAY_ONE * latency_us / GR_DELAY_WINDOW_US &&
-           GR_RULE_OF(scheduler->canary, FLIGHT_UNLIMITED);
+    return scheduler->in_flight >= delay->answers / GR_DELAY_ONE * latency_us / GR_DELAY_WINDOW_US;
 }
 
 bool gr_start_is_free(const struct gr_scheduler *scheduler)
@@ -63,10 +61,9 @@ static bool is_overdue(
     const struct gr_scheduler *scheduler, const struct gr_start *start, struct gr_instant now)
 {
     if (start->request->op == GR_OP_ABORT)
-        return has_overdue_request(scheduler, start->request->transaction.number) &&
-               GR_RULE_OF(scheduler->canary, ABORT_OVERTAKES);
+        return has_overdue_request(scheduler, start->request->transaction.number);
     return now.ns - start->arrived.ns >= gr_span_ms(OVERDUE_MS).ns &&
-           gr_scheduler_is_overloaded(scheduler) && GR_RULE_OF(scheduler->canary, OLDEST_FIRST) &&
+           gr_scheduler_is_overloaded(scheduler) &&
            scheduler->is_lone(scheduler->host, start->request);
 }
 
@@ -86,8 +83,7 @@ struct gr_start *gr_start_next(
         return overdue;
     if (is_full(scheduler))
         return NULL;
-    bool has_turn =
-        scheduler->starts >= OVERDUE_PART - 1 && GR_RULE_OF(scheduler->canary, OVERDUE_STARVE);
+    bool has_turn = scheduler->starts >= OVERDUE_PART - 1;
     return overdue != NULL && (fresh == NULL || has_turn) ? overdue : fresh;
 }
 
@@ -102,7 +98,6 @@ struct gr_instant gr_start_take(
     else if (start->queue == &scheduler->overdue && !has_expired)
         scheduler->starts = 0;
     bool is_exempt = has_expired && start->request->timeout.ns == 0 && // start_queue-4
-                     !scheduler->is_lone(scheduler->host, start->request) &&
-                     GR_RULE_OF(scheduler->canary, PIPELINE_REFUSED);
+                     !scheduler->is_lone(scheduler->host, start->request);
     return (struct gr_instant){start->arrived.ns + (is_exempt ? now.ns - start->queued.ns : 0)};
 }

@@ -27,8 +27,7 @@ static uint64_t newest_in(const struct gr_clock *clock, uint64_t newest)
 static uint64_t find_cutoff(const struct gr_node *node)
 {
     uint64_t cutoff = GR_MAX(gr_actor_number(node->config.actor), 1U);
-    if (GR_RULE(node, STRICT_ACTOR_FORGOTTEN))
-        cutoff = GR_MAX(cutoff, node->horizon.last);
+    cutoff = GR_MAX(cutoff, node->horizon.last);
     for (uint32_t p = 0; p < node->ring->partitions; p++)
         cutoff = newest_in(&node->partition[p].tray, newest_in(&node->partition[p].clock, cutoff));
     return cutoff;
@@ -37,7 +36,7 @@ static uint64_t find_cutoff(const struct gr_node *node)
 // closing-4. The ballot only carries the watermarks.
 static void send_floors(struct gr_node *node)
 {
-    for (uint32_t p = 0; p < node->ring->partitions && GR_RULE(node, STRICT_FLOOR_KEPT); p++) {
+    for (uint32_t p = 0; p < node->ring->partitions; p++) {
         if (node->partition[p].floors.count == 0 || gr_holder_owns(node, p))
             continue;
         for (uint8_t i = 0; i < node->ring->n; i++)
@@ -101,8 +100,7 @@ struct gr_closing_view gr_node_closing(const struct gr_node *node)
     bool is_closed = gr_patterns_have(&node->patterns, GR_PATTERN_CLOSED, NULL);
     for (uint16_t m = 0; m < node->ring->member_count; m++) {
         const struct gr_word *word = &node->holding[m].word;
-        if (node->ring->member[m].gone ||
-            (m != node->config.self && !GR_RULE(node, STRICT_CLOSED_BY_ONE)))
+        if (node->ring->member[m].gone)
             continue;
         if (view.is_known && (word->patterns != digest || (is_closed && word->cutoff == 0)))
             view.awaits = m;

@@ -27,8 +27,7 @@ bool gr_election_is_fit(const struct gr_node *node, uint32_t partition, uint64_t
            p->damage == NULL && !gr_unverified(node, partition) &&
            (gr_clock_base(&p->clock, GR_STRICT_ACTOR) >= settled ||
                !GR_RULE(node, STRICT_READS_BEHIND)) &&
-           (gr_clock_horizon(&p->clock) >= gr_patterns_horizon(&node->patterns) ||
-               !GR_RULE(node, STRICT_HORIZON_IGNORED));
+           gr_clock_horizon(&p->clock) >= gr_patterns_horizon(&node->patterns);
 }
 
 uint8_t gr_election_avoided(const struct gr_node *node, uint32_t partition)
@@ -51,8 +50,7 @@ static enum gr_bid bid_of(const struct gr_node *node, const struct gr_term *term
         return GR_BID_NONE;
     struct gr_preference list = gr_holder_list(node, term->partition);
     for (uint8_t i = 0; i < list.n; i++) // strict_search-3
-        if ((candidacy->avoided >> i & 1) &&
-            (list.voter[i] == member || !GR_RULE(node, STRICT_ANY_DEPOSED)))
+        if ((candidacy->avoided >> i & 1) && list.voter[i] == member)
             return GR_BID_NEEDED;
     return candidacy->is_preferred ? GR_BID_PREFERRED : GR_BID_NONE;
 }
@@ -209,8 +207,7 @@ static enum gr_err go_on_polling(struct gr_node *node, struct gr_term *term)
     int coordinator = gr_epoch_member(node, poll.promised);
     ask(node, term, coordinator);
     if (poll.has_busy) { // election-2
-        if (GR_RULE(node, STRICT_LOCKS_AWAITED))
-            restart_transactions(node, term);
+        restart_transactions(node, term);
         term->resend_at.ns = GR_MIN(term->resend_at.ns, node->now.ns + gr_span_ms(BUSY_MS).ns);
         gr_strict_wake_at(node, &term->timer, term->resend_at.ns);
     }
@@ -218,8 +215,7 @@ static enum gr_err go_on_polling(struct gr_node *node, struct gr_term *term)
     if (coordinator >= 0 && is_awaited(node, term, (uint16_t)coordinator) &&
         gr_health_is_awaited(node, (uint16_t)coordinator) && GR_RULE(node, STRICT_UNANNOUNCED))
         return GR_OK;
-    if (!is_heard && poll.is_reached && !term->candidacy.insists &&
-        GR_RULE(node, STRICT_DUEL)) // election-3
+    if (!is_heard && poll.is_reached && !term->candidacy.insists) // election-3
         return GR_ERR_NOT_COORDINATOR;
     bool is_fit = gr_election_is_fit(node, term->partition, poll.settled);
     if ((!is_fit || !may_win(node, term)) && awaits_any(node, term))

@@ -135,13 +135,10 @@ static void skip_numbers(struct gr_node *node, struct gr_term *term)
     uint64_t known = GR_MAX(state->last, gr_voter_summarize(node, term->partition).highest);
     uint64_t by_time = (uint64_t)GR_MIN(node->wall.ms / 1000, (int64_t)UINT32_MAX)
                        << BITS_PER_SECOND;
-    if (GR_RULE(node, STRICT_NUMBERS_REUSED))
-        state->last = GR_MAX(known + (UINT64_C(1) << GAP_BITS), by_time) +
-                      ((term->id & UINT16_MAX) << BITS_PER_SECOND);
-    state->is_restarting = GR_RULE(node, STRICT_RESTART_FORGOTTEN);
-    term->has_gaps = GR_RULE(node, STRICT_GAPS_UNCHOSEN);
-    if (!term->has_gaps)
-        close_gaps(node, term, state);
+    state->last = GR_MAX(known + (UINT64_C(1) << GAP_BITS), by_time) +
+                  ((term->id & UINT16_MAX) << BITS_PER_SECOND);
+    state->is_restarting = true;
+    term->has_gaps = true;
 }
 
 // restart-5.

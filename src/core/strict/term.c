@@ -102,8 +102,6 @@ static void adopt(struct gr_node *node, struct gr_term *term)
         gr_delivery_add(node, term, &state->pending[i], false, NULL);
     term->last = state->last;
     term->chosen = term->settled = gr_strict_state_settled(state);
-    if (!GR_RULE(node, STRICT_ADOPTED_UNCHOSEN))
-        term->chosen = state->last;
     state->pending = NULL;
     state->pending_count = 0;
     state->epoch = term->epoch;
@@ -244,12 +242,12 @@ static bool change_voters(struct gr_node *node, struct gr_term *term)
         state->next.count = 0;
         return true;
     }
-    if (term->ring != node->ring_digest && GR_RULE(node, STRICT_ID_OUTDATED))
+    if (term->ring != node->ring_digest)
         return false;
     if (state->ring > node->ring->version || !gr_electors_owners(node, term, &owners) ||
         is_same_set(&state->voters, &owners))
         return false;
-    *(GR_RULE(node, STRICT_VOTERS_JUMP) ? &state->next : &state->voters) = owners;
+    state->next = owners;
     state->ring = node->ring->version;
     return true;
 }
@@ -278,8 +276,7 @@ static bool is_reachable(const struct gr_node *node, const struct gr_term *term,
 static bool is_in_doubt(const struct gr_node *node, struct gr_term *term)
 {
     return (term->confirmed_marks != node->missed.marks ||
-               !gr_electors_have_majority(node, term, &term->state, is_reachable)) &&
-           GR_RULE(node, STRICT_DOUBT_IGNORED);
+            !gr_electors_have_majority(node, term, &term->state, is_reachable));
 }
 
 // Begins a round if one is needed.
@@ -348,9 +345,8 @@ static void tell_others(struct gr_node *node, struct gr_term *term)
 // term-3.
 static void reply(struct gr_node *node, struct gr_term *term, struct gr_list *waits)
 {
-    uint64_t done = GR_RULE(node, STRICT_REPLY_UNSETTLED) ? term->settled : term->chosen;
     while (waits->first != NULL && wait_of(waits->first)->round <= term->rounds_done &&
-           wait_of(waits->first)->last <= done)
+           wait_of(waits->first)->last <= term->settled)
         gr_strict_wait_end(node, waits, GR_OK);
 }
 
@@ -373,7 +369,7 @@ static bool is_stuck(const struct gr_node *node, struct gr_term *term)
 {
     int64_t waited_ns = node->now.ns - term->advanced.ns;
     return waited_ns >= 2 * node->config.write_timeout.ns &&
-           (waited_ns >= gr_term_patience(node, term).ns || !GR_RULE(node, STRICT_WIDE_HURRIED) ||
+           (waited_ns >= gr_term_patience(node, term).ns ||
                !gr_electors_have_majority(node, term, &term->state, is_reachable));
 }
 
@@ -508,7 +504,7 @@ void gr_term_await(
     struct gr_node *node, struct gr_term *term, struct gr_strict_wait *wait, bool writes)
 {
     gr_assert(term->stage == GR_TERM_SERVES);
-    wait->round = writes || !GR_RULE(node, STRICT_READ_UNCONFIRMED) ? 0 : term->rounds + 1;
+    wait->round = writes ? 0 : term->rounds + 1;
     wait->last = writes ? term->last : term->chosen;
     start_wait(writes ? &term->writers : &term->readers, wait);
     gr_term_wake(node, term, 0);

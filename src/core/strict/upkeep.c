@@ -42,8 +42,7 @@ static bool needs_voters(const struct gr_node *node, uint32_t partition)
 bool gr_upkeep_needs_member(const struct gr_node *node, uint32_t partition)
 {
     return node->strict != NULL && !node->strict->partition[partition].is_refusing &&
-           is_voter(node, &node->strict->partition[partition].row) &&
-           GR_RULE(node, STRICT_VOTER_LEAVES);
+           is_voter(node, &node->strict->partition[partition].row);
 }
 
 uint32_t gr_upkeep_count_changes(const struct gr_node *node)

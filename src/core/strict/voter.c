@@ -74,7 +74,7 @@ static void write_row(struct gr_node *node, uint32_t partition)
 {
     struct gr_strict_partition *at = gr_strict_of(node, partition);
     if (at->row.id == 0) // voter-3
-        at->row.id = GR_RULE(node, STRICT_ID_REUSED) ? gr_strict_new_id(node) : 1;
+        at->row.id = gr_strict_new_id(node);
     at->is_corrupt = false;
     at->written = ++node->writes;
     struct gr_store_write write = {
@@ -96,7 +96,7 @@ void gr_node_load_voter(struct gr_node *node, uint32_t partition, const struct g
 void gr_voter_forget(struct gr_node *node, uint32_t partition)
 {
     struct gr_strict_partition *at = gr_strict_of(node, partition);
-    if ((at->row.id == 0 && !at->is_corrupt) || !GR_RULE(node, STRICT_OLD_COPY_VOTES))
+    if (at->row.id == 0 && !at->is_corrupt)
         return;
     at->row.id = 0;
     write_row(node, partition);
@@ -189,9 +189,7 @@ static void take(struct gr_node *node, uint32_t partition, const struct gr_ballo
 {
     struct gr_strict_partition *at = gr_strict_of(node, partition);
     bool promises = gr_epoch_compare(ballot->epoch, at->row.promised) > 0;
-    bool accepts =
-        ballot->state != NULL && (gr_strict_state_is_later(ballot->state, &at->row.state) ||
-                                     !GR_RULE(node, STRICT_OLDER_ACCEPTED));
+    bool accepts = ballot->state != NULL && gr_strict_state_is_later(ballot->state, &at->row.state);
     if (promises)
         at->row.promised = ballot->epoch;
     if (accepts) {
