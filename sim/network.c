@@ -21,7 +21,7 @@
 
 enum { STALL_US = 40000, SLOW_US_MAX = 400000, LATE_US_MIN = 800000, LATE_US_MAX = 5000000 };
 
-#define NAME(symbol, number, name, ...) [number] = (name),
+#define NAME(symbol, number, name, ...) [number] = #name,
 static const char *const message_names[GR_MSG_TYPE_COUNT] = {GR_MESSAGE_TABLE(NAME)};
 #undef NAME
 
@@ -93,7 +93,7 @@ static int64_t delay_of(struct sim *sim, int from, int to, uint64_t n)
 // What it names is a gap from now on, if it does not come.
 static bool names(const struct gr_message *m)
 {
-    return m->type == GR_MSG_DRAWN || (m->type == GR_MSG_DELTA && m->record.count == 0);
+    return m->type == GR_MSG_DRAWN || (m->type == GR_MSG_DELTA && m->delta.record.count == 0);
 }
 
 // network-4.

@@ -108,7 +108,7 @@ static void note_receiver(struct sim *sim, int to, const struct gr_message *writ
         int number = sim->clients.client[c].waits_for;
         struct sim_op *op = number < 0 ? NULL : &sim->oracle.op[number];
         if (op != NULL && gr_key_equal(&write->key, &sim->clients.key[op->key]) &&
-            gr_dot_compare(&op->dot, &write->dot) == 0)
+            gr_dot_compare(&op->dot, &write->delta.dot) == 0)
             op->receivers |= 1u << to;
     }
 }

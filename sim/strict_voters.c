@@ -57,11 +57,11 @@ void sim_strict_sent(struct sim *sim, int from, int to, const struct gr_message 
     static const char *const kinds[] = {"poll", "prepare", "propose", "confirm", "accept-loss"};
     if (message->type == GR_MSG_BALLOT)
         sim_tell(sim, "node %d asks node %d in partition %u: %s, epoch %llu", from, to,
-            message->partition, kinds[message->ballot->kind],
-            (unsigned long long)message->ballot->epoch.number);
+            message->ballot.partition, kinds[message->ballot.request->kind],
+            (unsigned long long)message->ballot.request->epoch.number);
     sim->strict.ballots += message->type == GR_MSG_BALLOT;
     if (message->type == GR_MSG_DELTA)
-        check_dot(sim, &message->key, &message->dot, NULL);
+        check_dot(sim, &message->key, &message->delta.dot, NULL);
 }
 
 // ---- voter rows ------------------------------------------------------------------------------

@@ -69,7 +69,7 @@ static void count(struct gr_node *node, bool out, uint64_t keys, uint64_t bytes)
 
 // Records in a page that come with their values.
 __attribute__((noinline)) static void count_page(
-    struct gr_node *node, const struct gr_message *page, bool out)
+    struct gr_node *node, const struct gr_key_page *page, bool out)
 {
     uint64_t keys = 0, bytes = 0;
     for (uint32_t i = 0; i < page->entry_count; i++) {
@@ -86,8 +86,9 @@ __attribute__((noinline)) static void count_page(
 __attribute__((noinline)) static void count_offer(
     struct gr_node *node, const struct gr_message *message, bool out)
 {
-    uint64_t bytes = gr_record_value_bytes(&message->record), siblings = 0;
-    for (struct gr_siblings all = {.of = &message->record}; gr_siblings_next(&all);)
+    const struct gr_record *record = &gr_message_offer(message)->record;
+    uint64_t bytes = gr_record_value_bytes(record), siblings = 0;
+    for (struct gr_siblings all = {.of = record}; gr_siblings_next(&all);)
         siblings += !all.at->bare;
     // An answer counts if it brings something.
     if (message->type != GR_MSG_OFFER && siblings == 0)
@@ -100,10 +101,15 @@ __attribute__((noinline)) static void count_offer(
 void gr_node_count_given(struct gr_node *node, const struct gr_message *message, bool out)
 {
     if (message->type == GR_MSG_PAGE)
-        count_page(node, message, out);
-    else if (message->type == GR_MSG_OFFER || message->type == GR_MSG_OFFERED ||
-             message->type == GR_MSG_PART || message->type == GR_MSG_PARTED)
+        count_page(node, &message->page.keys, out);
+    else if (gr_message_offer(message) != NULL)
         count_offer(node, message, out);
+}
+
+static struct gr_floors floors_at(const struct gr_node *node, uint32_t partition)
+{
+    gr_assert(partition < node->ring->partitions);
+    return node->partition[partition].floors;
 }
 
 // floors-2.
@@ -111,25 +117,28 @@ static struct gr_floors floors_of(struct gr_node *node, const struct gr_message 
 {
     bool carries = message->type == GR_MSG_COMMAND && message->command->replica != NULL; // route-6
     enum gr_message_type type = carries ? GR_MSG_STATE : message->type;
-    if (type == GR_MSG_STATE || type == GR_MSG_REPAIR || type == GR_MSG_PART ||
-        (type == GR_MSG_PARTED && message->key.key.size > 0)) {
+    if (type == GR_MSG_STATE || type == GR_MSG_REPAIR || type == GR_MSG_OFFER ||
+        type == GR_MSG_PART || (type == GR_MSG_PARTED && message->key.key.size > 0)) {
         const struct gr_partition *p =
             &node->partition[gr_ring_partition(node->ring, message->key.slot)];
         bool said = type == GR_MSG_STATE &&
                     (message->key.key.size == 0 || gr_floor_is_in_base(&p->floors, &p->clock));
         return said ? message->floors : p->floors;
     }
-    if (type == GR_MSG_BEGIN || type == GR_MSG_BEGUN || type == GR_MSG_OFFER ||
-        type == GR_MSG_OFFERED)
-        return node->partition[message->partition].floors;
+    if (type == GR_MSG_BEGIN)
+        return floors_at(node, message->begin.partition);
+    if (type == GR_MSG_BEGUN)
+        return floors_at(node, message->begun.partition);
+    if (type == GR_MSG_OFFERED)
+        return floors_at(node, message->offered.partition);
     if (type != GR_MSG_COVER)
         return message->floors;
     uint32_t count = 0;
-    for (uint32_t i = 0; i < message->partition_count; i++)
-        count += node->partition[message->partition_list[i]].floors.count;
+    for (uint32_t i = 0; i < message->cover.partition_count; i++)
+        count += node->partition[message->cover.partition_list[i]].floors.count;
     struct gr_floors all = {gr_arena_array(&node->scratch, struct gr_floor, count), 0};
-    for (uint32_t i = 0; i < message->partition_count; i++) {
-        const struct gr_floors *floors = &node->partition[message->partition_list[i]].floors;
+    for (uint32_t i = 0; i < message->cover.partition_count; i++) {
+        const struct gr_floors *floors = &node->partition[message->cover.partition_list[i]].floors;
         for (uint32_t k = 0; k < floors->count; k++)
             all.floor[all.count++] = floors->floor[k];
     }
@@ -142,16 +151,17 @@ bool gr_node_send(struct gr_node *node, uint16_t peer, struct gr_message *messag
     gr_assert(peer != node->config.self);
     gr_assert(message->type > 0 && message->type < GR_MSG_TYPE_COUNT);
     gr_assert(gr_message_since(message->type) <= node->config.spoken);
-    gr_assert(message->partition < node->ring->partitions);
-    gr_assert(message->type != GR_MSG_DELTA || message->dot.counter > 0);
-    // Passed on, was passed on, or kept for another: never two of these.
-    gr_assert((message->relay_count > 0) + (message->asked_by != 0) + (message->owed_to != 0) <= 1);
+    if (message->type == GR_MSG_DELTA) {
+        const struct gr_msg_delta *delta = &message->delta;
+        gr_assert(delta->dot.counter > 0);
+        gr_assert((delta->relay_count > 0) + (delta->asked_by != 0) + (delta->owed_to != 0) <= 1);
+    }
     struct gr_peer *to = &node->peer[peer];
     if (!to->up)
         return false;
     bool has_elements = message->type == GR_MSG_COMMAND
                             ? message->command->draft.folder != NULL
-                            : message->type == GR_MSG_DELTA && message->record.folder != NULL;
+                            : message->type == GR_MSG_DELTA && message->delta.record.folder != NULL;
     if (has_elements && gr_pieces_send(node, peer, message))
         return true;
     if (node->floored)

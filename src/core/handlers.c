@@ -15,8 +15,10 @@
 static void on_put_answer(
     struct gr_node *node, struct gr_call *call, uint16_t peer, const struct gr_message *message)
 {
-    if (message->record.count > 0) {
-        gr_reset_on_report(node, (struct gr_put *)call, peer, &message->record);
+    const struct gr_record *report =
+        message->type == GR_MSG_ACK ? &message->ack.report : &message->state.record;
+    if (report->count > 0) {
+        gr_reset_on_report(node, (struct gr_put *)call, peer, report);
         call = gr_call_find(node, GR_CALL_PUT, message->id);
     }
     if (message->type == GR_MSG_ACK && call != NULL)
@@ -65,7 +67,7 @@ static void on_answer(struct gr_node *node, uint16_t peer, const struct gr_messa
     if (link == NULL) {
         if (message->type == GR_MSG_STATE)
             (void)gr_expire_on_answer(node, peer, message);
-        else if (message->type == GR_MSG_PAGE && !message->bare)
+        else if (message->type == GR_MSG_PAGE && !message->page.has_skipped)
             gr_exchange_on_message(node, peer, message);
         return;
     }
@@ -77,16 +79,21 @@ static void on_answer(struct gr_node *node, uint16_t peer, const struct gr_messa
 }
 
 // The receiver is asked as an owner, or as a fallback node.
-static void on_replica_request(
-    struct gr_node *node, uint16_t peer, const struct gr_message *message)
+static void on_delta(struct gr_node *node, uint16_t peer, const struct gr_message *message)
 {
-    (message->owed_to != 0 ? gr_hint_on_message : gr_replica_on_message)(node, peer, message);
+    (message->delta.owed_to != 0 ? gr_hint_on_message : gr_replica_on_message)(node, peer, message);
+}
+
+static void on_read(struct gr_node *node, uint16_t peer, const struct gr_message *message)
+{
+    (message->read.owed_to != 0 ? gr_hint_on_message : gr_replica_on_message)(node, peer, message);
 }
 
 static void on_acked(struct gr_node *node, uint16_t peer, const struct gr_message *message)
 {
     (void)peer;
-    gr_command_acked(node, message->id, message->ticket, message->acks, message->durable_acks);
+    gr_command_acked(
+        node, message->id, message->acked.ticket, message->acked.acks, message->acked.durable_acks);
 }
 
 static void on_unlock(struct gr_node *node, uint16_t peer, const struct gr_message *message)
@@ -109,7 +116,7 @@ static void on_matched(struct gr_node *node, uint16_t peer, const struct gr_mess
 static void on_verify(struct gr_node *node, uint16_t peer, const struct gr_message *message)
 {
     (void)peer;
-    gr_replica_look_again(node, &message->key, gr_ring_find(node->ring, message->member));
+    gr_replica_look_again(node, &message->key, gr_ring_find(node->ring, message->verify.member));
 }
 
 static void on_check(struct gr_node *node, uint16_t peer, const struct gr_message *message)
@@ -119,5 +126,5 @@ static void on_check(struct gr_node *node, uint16_t peer, const struct gr_messag
     gr_health_on_message(node, peer, message);
 }
 
-#define MESSAGE(symbol, number, name, since, handler, ...) [number] = (handler),
+#define MESSAGE(symbol, number, name, fields, prefix, handler, ...) [number] = (handler),
 gr_message_handler *const gr_message_handlers[GR_MSG_TYPE_COUNT] = {GR_MESSAGE_TABLE(MESSAGE)};

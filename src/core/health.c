@@ -119,10 +119,10 @@ static void check(struct gr_node *node, uint16_t member, const uint64_t *late, u
     struct gr_health *health = &node->peer[member].health;
     struct gr_message message = {.type = GR_MSG_CHECK,
         .id = (uint64_t)node->now.ns,
-        .hash_list = late,
-        .hash_count = late_count,
-        .check = {
-            .is_demoted = health->slowness != GR_SLOW_NONE, .is_overdue = health->is_overdue}};
+        .check = {.is_demoted = health->slowness != GR_SLOW_NONE,
+            .is_overdue = health->is_overdue,
+            .late_list = late,
+            .late_count = late_count}};
     if (!gr_node_send(node, member, &message))
         return;
     if (health->awaited.ns == 0)
@@ -182,7 +182,7 @@ static void on_checked(struct gr_node *node, uint16_t member, const struct gr_me
     health->awaited.ns = is_last ? 0 : GR_MAX(health->awaited.ns, next_ns);
     health->answered = node->now;
     health->round_trip.ns = since_ns(node, sent);
-    health->store.ns = 1000 * (int64_t)message->check.store_us;
+    health->store.ns = 1000 * (int64_t)message->checked.store_us;
     follow_route(node, member);
     note_shortest(node, member, health->round_trip);
     note_peak(node, health, sent);
@@ -196,10 +196,10 @@ void gr_health_on_message(struct gr_node *node, uint16_t member, const struct gr
     }
     gr_assert(message->type == GR_MSG_CHECK);
     struct gr_message answer = {
-        .type = GR_MSG_CHECKED, .id = message->id, .check.store_us = own_store_us(node)};
+        .type = GR_MSG_CHECKED, .id = message->id, .checked.store_us = own_store_us(node)};
     node->peer[member].health.demotes_us = message->check.is_demoted;
-    for (uint32_t i = 0; i < message->hash_count; i++) {
-        int late = gr_ring_find(node->ring, message->hash_list[i]);
+    for (uint32_t i = 0; i < message->check.late_count; i++) {
+        int late = gr_ring_find(node->ring, message->check.late_list[i]);
         if (late >= 0 && late != node->config.self)
             gr_health_suspect(node, (uint16_t)late);
     }

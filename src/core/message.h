@@ -2,13 +2,10 @@
 #ifndef GR_CORE_MESSAGE_H
 #define GR_CORE_MESSAGE_H
 
-#include "core/data/ballot.h"
 #include "core/data/floor.h"
-#include "core/data/merkle.h"
+#include "core/message_fields.h"
 #include "core/message_table.h"
 #include "core/request.h"
-
-enum { GR_MATCH_KEYS_MAX = 64 };
 
 struct gr_node;
 struct gr_put;
@@ -129,113 +126,56 @@ struct gr_lock_grant {
     enum gr_err refusal; // as in struct gr_command
 };
 
-// One key of a page: the record as stored (not filled), without values.
-struct gr_entry {
-    struct gr_key key;
-    struct gr_record record;
-    struct gr_wall due; // only of an expiry index: the minute that the row stands under
-    bool unreadable;    // only from a store: there is a row, and it is not what was written
+#define GR_MESSAGE_MEMBER(symbol, number, name, fields, ...) fields name;
+union gr_message_fields {
+    GR_MESSAGE_TABLE(GR_MESSAGE_MEMBER)
 };
 
-// How recent a replica's state is, for a bounded read.
-struct gr_recency {
-    uint64_t ring; // the digest of the replica's
-    bool known;
-    struct gr_span lag;
-};
-
-// health.c.
-struct gr_check {
-    uint32_t store_us;           // CHECKED: the time that the sender's store currently takes
-    bool is_demoted, is_overdue; // CHECK: the receiver is, at the sender
-};
-
-// Borrowed for the duration of the step or emission that it travels in. Only the fields named at
-// its type in message_table.h are used.
+// Borrowed for the duration of the step or emission that it travels in.
 struct gr_message {
     enum gr_message_type type;
+    uint32_t deadline_ms; // how long the asker still waits
     uint64_t id;          // of the asking call; an answer echoes it
     uint64_t run;         // the sender's config.run: with `sequence`, taken at most once
     uint64_t to;          // the receiver's config.run, as the link said: a frame for another run of
                           // it is dropped
     uint64_t sequence;    // 1, 2, 3 ... per sender's run and receiver
     gr_hybrid hybrid;     // the sender's hybrid time
-    uint32_t deadline_ms; // how long the asker still waits
-
-    enum gr_err status;
-    uint8_t acks;
-    uint8_t durable_acks; // of them, those whose disk has it
-    bool durable;
-    bool draining;
-    bool degraded; // DELTA for a fallback node: its hint does not vote
-    bool bare;
-    bool unverified; // the sender has not scrubbed the partition since it started
-    bool marked;     // STATE: the sender may have missed writes (missed-1)
-    bool bounded;
-    struct gr_key key;
-    union {
-        struct gr_recency recency;
-        uint64_t ring; // a digest
-        const struct gr_command *command;
-        const struct gr_result *result;
-        const struct gr_ballot *ballot;
-        const struct gr_vote_reply *vote;
-        uint64_t ticket;
-        uint32_t idle_ms; // claim-7
-        struct gr_check check;
-        struct gr_draw draw;
-        struct gr_scope scope;
-        struct gr_listing listing;     // SCAN
-        struct gr_skipped skipped;     // PAGE, if `bare`
-        const struct gr_key *key_list; // hash_count of them
-    };
-    struct gr_record record;
-    struct gr_dot dot;
+    struct gr_floors floors; // floors-2
     // DELTA, COMMAND: the write has `piece_total` elements, and these begin at `piece_first` (pieces.c).
     uint32_t piece_first, piece_total;
-    uint64_t owed_to; // 0: the receiver is asked as an owner; else as one that stands in for the
-                      // member of that id, and keeps a hint for it (§4.6)
-    uint64_t member;  // an id
-    // Of members that the receiver, who is at their site, is to pass the write on to; and the one
-    // whose call it is and who is told, 0: the sender. Never both, nor with owed_to.
-    const uint64_t *relay_list;
-    uint32_t relay_count;
-    uint64_t asked_by;
-    struct gr_context context;
-    gr_hybrid above; // the write's time has to exceed
-    struct gr_bytes shown;
-    uint32_t partition;
-    bool doubtful; // something of it was lost once, here or where it came from (absence.c)
-    bool lacking;  // some of that others have yet to give (gr_damage_lacks)
-    bool passed;   // writes of it went past the sender, who does not own it (holder-6)
-    uint64_t view; // PROBE, PROBED, COVER, BEGIN, BEGUN: the sender's, and up to where all are
-    uint64_t done; // done in it (horizon.c)
-    gr_cursor cursor;
-    uint32_t limit;
-    bool whole; // RANGE: with values
-    const struct gr_entry *entry;
-    uint32_t entry_count;
-    const uint16_t *partition_list;
-    uint32_t partition_count;
-    int64_t count;
-    uint8_t mixture;         // enum gr_mixture
-    struct gr_floors floors; // with any type (floors-2)
-    uint64_t hash;
-    const uint64_t *hash_list;
-    uint32_t hash_count;
-    const struct gr_clock *clock_list; // never changed, never freed: rows are borrowed too
-    uint32_t clock_count;
-    const struct gr_sum *sum_list;
-    uint32_t sum_count;
-    uint32_t branches; // bit i: branch i
-    gr_cursor cursor_end;
-    uint32_t index;
-    uint16_t part; // a page, GR_PART_TABLE, GR_PART_HEAD or GR_PART_WHOLE
-    bool verified; // the sender has summed the key's leaf after it read the key
-                   // (core/replica/witness.c)
-};
 
-// A DELTA or REPAIR may be taken: its record is sound, and covers its dot.
-bool gr_message_is_sound(const struct gr_message *m);
+    // The prefix of the type says which of these are sent.
+    enum gr_err status;
+    struct gr_key key;
+
+    // Only the member of `type` may be used.
+    union {
+        // An initializer that names no member, as for a refusal, thus clears them all.
+        uint8_t cleared[sizeof(union gr_message_fields)];
+        GR_MESSAGE_TABLE(GR_MESSAGE_MEMBER)
+    };
+};
+#undef GR_MESSAGE_MEMBER
+
+// The state that an OFFER, an OFFERED, a PART or a PARTED has. NULL for the other types.
+static inline const struct gr_offer *gr_message_offer(const struct gr_message *message)
+{
+    switch (message->type) {
+    case GR_MSG_OFFER:
+        return &message->offer;
+    case GR_MSG_OFFERED:
+        return &message->offered.offer;
+    case GR_MSG_PART:
+        return &message->part.offer;
+    case GR_MSG_PARTED:
+        return &message->parted.offer;
+    default:
+        return NULL;
+    }
+}
+
+// The write may be stored: its record is sound, and covers its dot.
+bool gr_delta_is_sound(const struct gr_msg_delta *delta);
 
 #endif

@@ -144,11 +144,11 @@ static bool is_covered(const struct gr_record *touch)
     return touch->folder == NULL;
 }
 
-bool gr_message_is_sound(const struct gr_message *message)
+bool gr_delta_is_sound(const struct gr_msg_delta *delta)
 {
-    bool is_touch = message->type == GR_MSG_DELTA && message->bare;
-    return (is_touch ? is_covered(&message->record) : gr_record_is_sound(&message->record)) &&
-           (message->type != GR_MSG_DELTA || gr_record_is_write(&message->record, &message->dot));
+    const struct gr_record *record = &delta->record;
+    return (delta->without_values ? is_covered(record) : gr_record_is_sound(record)) &&
+           gr_record_is_write(record, &delta->dot);
 }
 
 bool gr_peer_accept(struct gr_peer *peer, uint64_t run, uint64_t sequence)

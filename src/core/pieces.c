@@ -18,13 +18,19 @@ struct pieces {
     uint16_t peer;
     uint32_t next; // element
     struct gr_message message;
+    uint64_t owed_to; // of a DELTA that is being received
     struct gr_wide_write write;
     bool is_refused;
 };
 
 static const struct gr_record *write_of(const struct gr_message *message)
 {
-    return message->type == GR_MSG_DELTA ? &message->record : &message->command->draft;
+    return message->type == GR_MSG_DELTA ? &message->delta.record : &message->command->draft;
+}
+
+static uint64_t hint_owner(const struct gr_message *message)
+{
+    return message->type == GR_MSG_DELTA ? message->delta.owed_to : 0;
 }
 
 // `command` is where the result keeps its command, if it has one.
@@ -33,7 +39,7 @@ static struct gr_message with_write(
 {
     struct gr_message changed = *message;
     if (message->type == GR_MSG_DELTA) {
-        changed.record = write;
+        changed.delta.record = write;
         return changed;
     }
     *command = *message->command;
@@ -93,12 +99,15 @@ bool gr_pieces_send(struct gr_node *node, uint16_t peer, const struct gr_message
     pieces->write.record = gr_record_copy(arena, write_of(message), false);
     struct gr_command *command = gr_arena_array(arena, struct gr_command, 1);
     pieces->message = with_write(message, GR_RECORD_NOTHING, command);
-    if (message->type == GR_MSG_COMMAND)
-        *command = gr_command_copy(arena, command);
     pieces->message.key = gr_key_copy(arena, &message->key);
-    pieces->message.relay_list = (const uint64_t *)gr_arena_copy(
-        arena, gr_bytes(message->relay_list, message->relay_count * sizeof *message->relay_list))
-                                     .data;
+    if (message->type == GR_MSG_COMMAND) {
+        *command = gr_command_copy(arena, command);
+    } else {
+        struct gr_msg_delta *delta = &pieces->message.delta;
+        size_t bytes = delta->relay_count * sizeof *delta->relay_list;
+        delta->relay_list =
+            (const uint64_t *)gr_arena_copy(arena, gr_bytes(delta->relay_list, bytes)).data;
+    }
     gr_call_account(node, &pieces->call);
     send_next(node, pieces);
     return true;
@@ -113,7 +122,7 @@ static struct pieces *find(
     for (struct gr_list_node *at = node->receiving.first; at != NULL; at = at->after) {
         struct pieces *pieces = GR_CONTAINER(at, struct pieces, link);
         if (pieces->peer == peer && pieces->message.id == piece->id &&
-            pieces->message.owed_to == piece->owed_to &&
+            pieces->owed_to == hint_owner(piece) &&
             (pieces->next == piece->piece_first || piece->type == GR_MSG_COMMAND))
             return pieces;
     }
@@ -123,13 +132,13 @@ static struct pieces *find(
 static void refuse(
     struct gr_node *node, uint16_t peer, const struct gr_message *piece, enum gr_err err)
 {
+    const struct gr_result refusal = {.outcome = GR_REJECTED, .err = err};
     struct gr_message answer = {.type = GR_MSG_ACK, .id = piece->id, .status = err};
     if (piece->type == GR_MSG_COMMAND)
-        answer = (struct gr_message){.type = GR_MSG_RESULT, .id = piece->id};
-    const struct gr_result refusal = {.outcome = GR_REJECTED, .err = err};
-    answer.result = &refusal;
-    if (piece->asked_by == 0) // otherwise the coordinator is another node, which times out
-        (void)gr_node_send(node, peer, &answer);
+        answer = (struct gr_message){.type = GR_MSG_RESULT, .id = piece->id, .result = &refusal};
+    else if (piece->delta.asked_by != 0) // The coordinator is another node, which times out.
+        return;
+    (void)gr_node_send(node, peer, &answer);
 }
 
 // False: pieces-1.
@@ -161,7 +170,7 @@ void gr_pieces_on_message(struct gr_node *node, uint16_t peer, const struct gr_m
     }
     if (!pieces->link.in)
         gr_list_append(&node->receiving, &pieces->link);
-    pieces->message.owed_to = piece->owed_to;
+    pieces->owed_to = hint_owner(piece);
     gr_timer_set(&node->timers, &pieces->call.timer,
         gr_instant_after(node->now, node->config.write_timeout));
     bool is_sound = keep(node, pieces, piece);

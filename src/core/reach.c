@@ -77,7 +77,7 @@ static void send_ping(struct gr_node *node, uint16_t member, bool needs_answer)
 {
     struct gr_peer *peer = &node->peer[member];
     struct gr_message message = {
-        .type = GR_MSG_PING, .draining = node->config.service == GR_SERVICE_DRAINING};
+        .type = GR_MSG_PING, .ping.draining = node->config.service == GR_SERVICE_DRAINING};
     if (!gr_node_send(node, member, &message))
         return;
     if (!peer->pinging)
@@ -167,17 +167,17 @@ void gr_reach_on_message(struct gr_node *node, uint16_t member, const struct gr_
 {
     struct gr_peer *peer = &node->peer[member];
     if (message->type == GR_MSG_PONG) {
-        peer->told |= message->draining && message->id > peer->last_result;
-        if (!message->draining && message->id == PROGRESS_ID) // reach-6
+        peer->told |= message->pong.confirms_draining && message->id > peer->last_result;
+        if (!message->pong.confirms_draining && message->id == PROGRESS_ID) // reach-6
             peer->heard = node->now;
         gr_reach_alive(node, member);
         return;
     }
     gr_assert(message->type == GR_MSG_PING);
-    peer->draining |= message->draining;
+    peer->draining |= message->ping.draining;
     struct gr_message pong = {.type = GR_MSG_PONG,
-        .id = message->draining ? message->sequence : 0,
-        .draining = message->draining};
+        .id = message->ping.draining ? message->sequence : 0,
+        .pong.confirms_draining = message->ping.draining};
     (void)gr_node_send(node, member, &pong);
 }
 

@@ -151,14 +151,17 @@ bool commands_read(
         read_result(words, line, peer, m);
         return true;
     case GR_MSG_ACKED:
-        m->ticket = (uint64_t)option(words, line, "ticket");
-        m->acks = (uint8_t)words_number(words, acks);
-        m->durable_acks = (uint8_t)words_number(words, words_option(line, "synced", acks));
+        m->acked.ticket = (uint64_t)option(words, line, "ticket");
+        m->acked.acks = (uint8_t)words_number(words, acks);
+        m->acked.durable_acks = (uint8_t)words_number(words, words_option(line, "synced", acks));
         return true;
     case GR_MSG_PING:
+        m->ping.draining = words_flag(line, "draining");
+        return true;
     case GR_MSG_PONG:
+        m->pong.confirms_draining = words_flag(line, "draining");
+        return true;
     case GR_MSG_UNLOCK:
-        m->draining = words_flag(line, "draining");
         return true;
     default:
         return false;
@@ -237,10 +240,14 @@ bool commands_show(struct text *text, struct words *words, const struct gr_messa
         if (m->id != 0)
             text_add(text, " #%llu", (unsigned long long)m->id);
         if (m->type == GR_MSG_ACKED)
-            text_add(text, " ticket=%llu acks=%d", (unsigned long long)m->ticket, m->acks);
-        if (m->durable_acks != m->acks)
-            text_add(text, " synced=%d", m->durable_acks);
-        show_flag(text, m->draining, "draining");
+            text_add(
+                text, " ticket=%llu acks=%d", (unsigned long long)m->acked.ticket, m->acked.acks);
+        if (m->type == GR_MSG_ACKED && m->acked.durable_acks != m->acked.acks)
+            text_add(text, " synced=%d", m->acked.durable_acks);
+        show_flag(text,
+            (m->type == GR_MSG_PING && m->ping.draining) ||
+                (m->type == GR_MSG_PONG && m->pong.confirms_draining),
+            "draining");
     } else {
         return false;
     }

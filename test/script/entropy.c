@@ -46,7 +46,7 @@ static const char *word(const struct line *line, int at)
     return at < line->count ? line->word[at] : NULL;
 }
 
-static void read_clock(struct words *words, const struct line *line, struct gr_message *m)
+static const struct gr_clock *read_clock(struct words *words, const struct line *line)
 {
     enum { ROWS_MAX = 4 };
     struct gr_clock *clock = gr_arena_new(words->arena, struct gr_clock);
@@ -60,7 +60,7 @@ static void read_clock(struct words *words, const struct line *line, struct gr_m
         interval.last = strtoull(dash + 1, &end, 10);
         if (text[1] != ':' || *dash != '-' || interval.first == 0) {
             words->wrong = text;
-            return;
+            return clock;
         }
         if (interval.first == 1) {
             row->base = interval.last;
@@ -71,13 +71,12 @@ static void read_clock(struct words *words, const struct line *line, struct gr_m
         }
         text = *end == ',' ? end + 1 : end;
     }
-    m->clock_list = clock;
-    m->clock_count = 1;
+    return clock;
 }
 
 // The sums of the records behind `with`: branches, or the leaves of the branches asked for last.
-static void read_sums(
-    struct words *words, const struct line *line, bool leaves, struct gr_message *m)
+static const struct gr_sum *read_sums(
+    struct words *words, const struct line *line, uint32_t partition, bool leaves, uint32_t *count)
 {
     struct gr_sum *leaf = gr_arena_array(words->arena, struct gr_sum, GR_MERKLE_LEAVES_MAX);
     struct gr_sum *sum = gr_arena_array(words->arena, struct gr_sum, GR_MERKLE_LEAVES_MAX);
@@ -89,40 +88,44 @@ static void read_sums(
         struct gr_key key = words_key(words, line->word[at]);
         struct gr_record record = words_record(words, line, ++at);
         at += at + 1 < line->count && words_is_context(line->word[at + 1]);
-        uint32_t i = gr_merkle_leaf(words->ring, m->partition, gr_cursor_of(key.slot, key.hash));
+        uint32_t i = gr_merkle_leaf(words->ring, partition, gr_cursor_of(key.slot, key.hash));
         leaf[i] = gr_sum_add(leaf[i], gr_merkle_hash(words->arena, &key, &record));
     }
     uint32_t width = gr_merkle_leaves(words->ring) / GR_MERKLE_BRANCHES;
     for (uint32_t i = 0; i < GR_MERKLE_BRANCHES; i++) {
         if (!leaves)
-            sum[m->sum_count++] = gr_merkle_sum(leaf, i * width, (i + 1) * width);
+            sum[(*count)++] = gr_merkle_sum(leaf, i * width, (i + 1) * width);
         for (uint32_t k = i * width; leaves && k < (i + 1) * width; k++)
             if (words->branches >> i & 1)
-                sum[m->sum_count++] = leaf[k];
+                sum[(*count)++] = leaf[k];
     }
-    m->sum_list = sum;
+    return sum;
 }
 
 static void read_hashes(
-    struct words *words, uint16_t self, uint16_t peer, uint16_t *list, struct gr_message *m)
+    struct words *words, uint16_t self, uint16_t peer, struct gr_msg_probed *ret)
 {
+    uint16_t *list = gr_arena_array(words->arena, uint16_t, words->ring->partitions);
     uint64_t *hash = gr_arena_array(words->arena, uint64_t, words->ring->partitions);
     for (uint32_t p = 0; p < words->ring->partitions; p++)
         if (gr_ring_position(words->ring, p, self) >= 0 &&
             gr_ring_position(words->ring, p, peer) >= 0) {
-            list[m->hash_count] = (uint16_t)p;
-            hash[m->hash_count++] = UINT64_MAX; // 1 is that of an empty clock that is damaged
+            list[ret->partition_count] = (uint16_t)p;
+            hash[ret->partition_count++] =
+                UINT64_MAX; // 1 is that of an empty clock that is damaged
         }
-    m->partition_count = m->hash_count;
-    m->hash_list = hash;
+    ret->partition_list = list;
+    ret->hash_list = hash;
 }
 
 static void read_record(struct words *words, const struct line *line, int at, struct gr_message *m)
 {
-    m->index = (uint32_t)words_number(words, word(line, 4));
+    struct gr_offer *offer = m->type == GR_MSG_OFFER ? &m->offer : &m->offered.offer;
+    offer->verified = words_flag(line, "verified");
+    offer->index = (uint32_t)words_number(words, word(line, 4));
     const char *what = word(line, at);
     if (what != NULL && (what[0] == '[' || is(what, "nothing")))
-        m->record = words_record(words, line, at);
+        offer->record = words_record(words, line, at);
     else
         m->status = words_err(words, what);
 }
@@ -130,48 +133,54 @@ static void read_record(struct words *words, const struct line *line, int at, st
 void entropy_read(struct words *words, const struct line *line, uint16_t self, uint16_t peer,
     struct gr_message *m)
 {
-    m->partition = (uint32_t)words_number(words, words_option(line, "p", "0"));
-    m->doubtful = words_flag(line, "doubtful");
-    m->lacking = words_flag(line, "lacking");
-    m->passed = words_flag(line, "passed");
-    m->done = (uint64_t)words_number(words, words_option(line, "done", "0"));
-    m->view = words->view;
-    m->durable = words_flag(line, "durable");
-    m->verified = words_flag(line, "verified");
-    uint16_t *list = gr_arena_array(words->arena, uint16_t, words->ring->partitions);
+    uint32_t partition = (uint32_t)words_number(words, words_option(line, "p", "0"));
+    struct gr_partition_history history = {.doubtful = words_flag(line, "doubtful"),
+        .lacking = words_flag(line, "lacking"),
+        .passed = words_flag(line, "passed")};
+    struct gr_pruning pruning = {.view = words->view,
+        .done = (uint64_t)words_number(words, words_option(line, "done", "0"))};
+    uint16_t *all = gr_arena_array(words->arena, uint16_t, words->ring->partitions);
     for (uint32_t p = 0; p < words->ring->partitions; p++)
-        list[p] = (uint16_t)p;
-    m->partition_list = list;
-    if (m->type == GR_MSG_COVERED && is(word(line, 4), "all"))
-        m->partition_count = words->ring->partitions;
-    if (m->type == GR_MSG_PROBED && is(word(line, 4), "differ"))
-        read_hashes(words, self, peer, list, m);
-    if (m->type == GR_MSG_COVER) {
-        list[0] = (uint16_t)m->partition;
-        m->partition_count = 1;
-    }
+        all[p] = (uint16_t)p;
     if (m->type == GR_MSG_BEGUN || m->type == GR_MSG_LEAVES || m->type == GR_MSG_JOINED)
         m->status = words_err(words, word(line, 4));
-    if (m->type == GR_MSG_COVER || m->type == GR_MSG_BEGUN || m->type == GR_MSG_JOIN)
-        read_clock(words, line, m);
-    if (m->type == GR_MSG_BEGUN || m->type == GR_MSG_LEAVES)
-        read_sums(words, line, m->type == GR_MSG_LEAVES, m);
-    if (m->type == GR_MSG_BRANCH)
-        m->branches = 0xffff;
-    if (m->type == GR_MSG_RANGE) {
-        m->cursor = gr_merkle_first(words->ring, m->partition, 0);
-        m->cursor_end = gr_merkle_first(words->ring, m->partition, gr_merkle_leaves(words->ring));
-        m->limit = 100;
-    }
-    if (m->type == GR_MSG_OFFER) {
+    if (m->type == GR_MSG_PROBE) {
+        m->probe.pruning = pruning;
+    } else if (m->type == GR_MSG_PROBED) {
+        m->probed.pruning = pruning;
+        if (is(word(line, 4), "differ"))
+            read_hashes(words, self, peer, &m->probed);
+    } else if (m->type == GR_MSG_COVER) {
+        all[0] = (uint16_t)partition;
+        m->cover = (struct gr_msg_cover){
+            all, read_clock(words, line), 1, pruning, words_flag(line, "durable")};
+    } else if (m->type == GR_MSG_COVERED) {
+        m->covered =
+            (struct gr_msg_covered){all, is(word(line, 4), "all") ? words->ring->partitions : 0};
+    } else if (m->type == GR_MSG_BEGIN) {
+        m->begin = (struct gr_msg_begin){partition, history, pruning};
+    } else if (m->type == GR_MSG_BEGUN) {
+        m->begun = (struct gr_msg_begun){
+            .history = history, .pruning = pruning, .clock = read_clock(words, line)};
+        m->begun.sum_list = read_sums(words, line, partition, false, &m->begun.sum_count);
+    } else if (m->type == GR_MSG_BRANCH) {
+        m->branch.branches = 0xffff;
+    } else if (m->type == GR_MSG_LEAVES) {
+        m->leaves.sum_list = read_sums(words, line, partition, true, &m->leaves.sum_count);
+    } else if (m->type == GR_MSG_RANGE) {
+        m->range.cursor = gr_merkle_first(words->ring, partition, 0);
+        m->range.end = gr_merkle_first(words->ring, partition, gr_merkle_leaves(words->ring));
+        m->range.limit = 100;
+    } else if (m->type == GR_MSG_OFFER) {
         m->key = words_key(words, word(line, 5));
         read_record(words, line, 6, m);
-    }
-    if (m->type == GR_MSG_OFFERED)
+    } else if (m->type == GR_MSG_OFFERED) {
         read_record(words, line, 5, m);
-    if (m->type == GR_MSG_VERIFY) {
+    } else if (m->type == GR_MSG_JOIN) {
+        m->join = (struct gr_msg_join){partition, read_clock(words, line)};
+    } else if (m->type == GR_MSG_VERIFY) {
         m->key = words_key(words, word(line, 5));
-        m->member = words_member(words, word(line, 4));
+        m->verify.member = words_member(words, word(line, 4));
     }
 }
 
@@ -189,6 +198,24 @@ static void show_clock(struct text *text, const struct gr_clock *clock)
     }
 }
 
+static void show_partitions(struct text *text, const uint16_t *list, uint32_t count)
+{
+    for (uint32_t i = 0; i < count; i++)
+        text_add(text, " p%u", list[i]);
+}
+
+static void show_history(struct text *text, struct gr_partition_history history)
+{
+    text_add(text, "%s%s%s", history.doubtful ? " doubtful" : "", history.lacking ? " lacking" : "",
+        history.passed ? " passed" : "");
+}
+
+static void show_pruning(struct text *text, struct gr_pruning pruning)
+{
+    if (pruning.done != 0)
+        text_add(text, " done=%llu", (unsigned long long)pruning.done);
+}
+
 void entropy_show(struct text *text, struct words *words, const struct gr_message *m)
 {
     bool answers = m->type == GR_MSG_PROBED || m->type == GR_MSG_COVERED ||
@@ -204,37 +231,44 @@ void entropy_show(struct text *text, struct words *words, const struct gr_messag
         text_add(text, " ");
         text_err(text, m->status);
     }
-    if (m->type == GR_MSG_BRANCH)
-        words->branches = m->branches;
-    if (m->type == GR_MSG_PROBED)
-        text_add(text, m->hash_count == 0 ? " equal" : " differ");
-    for (uint32_t i = 0; i < m->partition_count && m->type != GR_MSG_PROBED; i++)
-        text_add(text, " p%u", m->partition_list[i]);
-    if (m->type == GR_MSG_BEGIN)
-        text_add(text, " p%u", m->partition);
-    if (m->doubtful)
-        text_add(text, " doubtful");
-    if (m->lacking)
-        text_add(text, " lacking");
-    if (m->passed)
-        text_add(text, " passed");
-    if (m->done != 0)
-        text_add(text, " done=%llu", (unsigned long long)m->done);
-    if (m->type == GR_MSG_COVER && m->durable)
-        text_add(text, " durable");
-    for (uint32_t i = 0; i < m->clock_count; i++)
-        show_clock(text, &m->clock_list[i]);
-    if (m->type == GR_MSG_VERIFY) {
-        text_add(text, " %d ", words_place(m->member));
+    if (m->type == GR_MSG_PROBE) {
+        show_pruning(text, m->probe.pruning);
+    } else if (m->type == GR_MSG_PROBED) {
+        text_add(text, m->probed.partition_count == 0 ? " equal" : " differ");
+        show_pruning(text, m->probed.pruning);
+    } else if (m->type == GR_MSG_COVER) {
+        show_partitions(text, m->cover.partition_list, m->cover.partition_count);
+        show_pruning(text, m->cover.pruning);
+        text_add(text, m->cover.must_hold ? " durable" : "");
+        for (uint32_t i = 0; i < m->cover.partition_count; i++)
+            show_clock(text, &m->cover.clock_list[i]);
+    } else if (m->type == GR_MSG_COVERED) {
+        show_partitions(text, m->covered.partition_list, m->covered.partition_count);
+    } else if (m->type == GR_MSG_BEGIN) {
+        text_add(text, " p%u", m->begin.partition);
+        show_history(text, m->begin.history);
+        show_pruning(text, m->begin.pruning);
+    } else if (m->type == GR_MSG_BEGUN) {
+        show_history(text, m->begun.history);
+        show_pruning(text, m->begun.pruning);
+        if (m->begun.clock != NULL)
+            show_clock(text, m->begun.clock);
+    } else if (m->type == GR_MSG_BRANCH) {
+        words->branches = m->branch.branches;
+    } else if (m->type == GR_MSG_JOIN) {
+        show_clock(text, m->join.clock);
+    } else if (m->type == GR_MSG_VERIFY) {
+        text_add(text, " %d ", words_place(m->verify.member));
         text_bytes(text, m->key.key);
     }
-    if (m->type == GR_MSG_OFFER || m->type == GR_MSG_OFFERED) {
-        text_add(text, " %u ", m->index);
+    const struct gr_offer *offer = gr_message_offer(m);
+    if (offer != NULL) {
+        text_add(text, " %u ", offer->index);
         if (m->type == GR_MSG_OFFER) {
             text_bytes(text, m->key.key);
             text_add(text, " ");
         }
-        text_record(text, &m->record);
-        text_add(text, m->verified ? " verified" : "");
+        text_record(text, &offer->record);
+        text_add(text, offer->verified ? " verified" : "");
     }
 }

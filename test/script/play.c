@@ -362,15 +362,15 @@ static void read_answer(struct player *player, const struct line *line, struct g
     const char *what = word(line, 4);
     if (m->type == GR_MSG_ACK) {
         m->status = words_err(words, what);
-        m->durable = words_flag(line, "durable");
+        m->ack.durable = words_flag(line, "durable");
     } else if (m->type == GR_MSG_COUNTED && what != NULL && isdigit((unsigned char)what[0])) {
-        m->count = words_number(words, what);
-    } else if (what != NULL && (what[0] == '[' || is(what, "nothing"))) {
-        m->record = words_record(words, line, 4);
+        m->counted.keys = words_number(words, what);
+    } else if (m->type == GR_MSG_STATE && what != NULL && (what[0] == '[' || is(what, "nothing"))) {
+        m->state.record = words_record(words, line, 4);
     } else if (m->type == GR_MSG_PAGE && what != NULL && words_is_context(what)) {
-        m->context = words_context(words, what);
-        m->cursor = words_cursor(words, words_option(line, "end", NULL));
-        m->entry_count = read_entries(player, line, 6, true, &m->entry);
+        m->page.keys.fill = words_context(words, what);
+        m->page.keys.end = words_cursor(words, words_option(line, "end", NULL));
+        m->page.keys.entry_count = read_entries(player, line, 6, true, &m->page.keys.entry);
     } else {
         m->status = words_err(words, what);
     }
@@ -379,28 +379,37 @@ static void read_answer(struct player *player, const struct line *line, struct g
 static void read_question(struct player *player, const struct line *line, struct gr_message *m)
 {
     struct words *words = &player->words;
-    if (m->type == GR_MSG_SCAN || m->type == GR_MSG_COUNT) {
-        m->partition = (uint32_t)number_of(player, line, "p");
-        m->cursor = words_cursor(words, words_option(line, "from", "p0"));
-        m->limit = (uint32_t)words_number(words, words_option(line, "limit", "10"));
+    if (m->type == GR_MSG_SCAN) {
+        m->scan.partition = (uint32_t)number_of(player, line, "p");
+        m->scan.cursor = words_cursor(words, words_option(line, "from", "p0"));
+        m->scan.limit = (uint32_t)words_number(words, words_option(line, "limit", "10"));
+        return;
+    }
+    if (m->type == GR_MSG_COUNT) {
         uint16_t *list = gr_arena_new(&player->arena, uint16_t);
-        *list = (uint16_t)m->partition;
-        m->partition_list = list;
-        m->partition_count = 1;
+        *list = (uint16_t)number_of(player, line, "p");
+        m->count = (struct gr_msg_count){list, 1};
         return;
     }
     m->key = words_key(words, word(line, 4));
-    m->bare = words_flag(line, "bare");
     const char *owner = words_option(line, "for", NULL);
-    m->owed_to = owner == NULL ? 0 : words_member(words, owner);
-    m->durable = words_flag(line, "durable");
-    m->doubtful = words_flag(line, "doubtful");
-    if (m->type == GR_MSG_DELTA) {
+    uint64_t owed_to = owner == NULL ? 0 : words_member(words, owner);
+    if (m->type == GR_MSG_READ) {
+        m->read =
+            (struct gr_msg_read){.owed_to = owed_to, .without_values = words_flag(line, "bare")};
+    } else if (m->type == GR_MSG_DELTA) {
+        m->delta = (struct gr_msg_delta){.owed_to = owed_to,
+            .must_sync = words_flag(line, "durable"),
+            .doubtful = words_flag(line, "doubtful"),
+            .without_values = words_flag(line, "bare")};
         rings_read_relay(words, line, m);
-        m->dot = words_dot(words, word(line, 5));
+        m->delta.dot = words_dot(words, word(line, 5));
+        m->delta.record = words_record(words, line, 6);
+    } else if (m->type == GR_MSG_REPAIR) {
+        m->repair.record = words_record(words, line, 5);
+    } else {
+        words->wrong = "a script cannot send this message";
     }
-    if (m->type != GR_MSG_READ)
-        m->record = words_record(words, line, m->type == GR_MSG_DELTA ? 6 : 5);
 }
 
 static void say(struct player *player)
@@ -434,7 +443,7 @@ static void on_peer(struct player *player, const struct line *line)
     if (entropy_has(m.type)) {
         entropy_read(words, line, gr_node_config(player->node)->self, peer, &m);
     } else if (m.type == GR_MSG_MATCHED) {
-        m.hash = (uint64_t)number_of(player, line, "bits");
+        m.matched.bits = (uint64_t)number_of(player, line, "bits");
     } else if (puts_read(words, line, &m) || commands_read(words, line, peer, &m)) {
         ; // of a put or a command
     } else if (m.type == GR_MSG_ACK || m.type == GR_MSG_STATE || m.type == GR_MSG_PAGE ||

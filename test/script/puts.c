@@ -29,13 +29,13 @@ static void read_drawn(struct words *words, const struct line *line, struct gr_m
         m->status = words_err(words, what);
         return;
     }
-    m->dot = words_dot(words, what);
-    m->context = words_context(words, words_option(line, "context", "{}"));
-    m->above = words_hybrid(words, words_option(line, "above", "0"));
-    m->shown = words_bytes(words, words_option(line, "shown", ""));
+    m->drawn.dot = words_dot(words, what);
+    m->drawn.context = words_context(words, words_option(line, "context", "{}"));
+    m->drawn.above = words_hybrid(words, words_option(line, "above", "0"));
+    m->drawn.shown = words_bytes(words, words_option(line, "shown", ""));
     for (int at = 6; at < line->count; at++)
         if (line->word[at][0] == '[')
-            m->record = words_record(words, line, at);
+            m->drawn.record = words_record(words, line, at);
 }
 
 bool puts_read(struct words *words, const struct line *line, struct gr_message *m)

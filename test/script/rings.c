@@ -122,8 +122,8 @@ void rings_read_relay(struct words *words, const struct line *line, struct gr_me
 {
     const char *by = words_option(line, "by", NULL), *at = words_option(line, "relay", "");
     uint64_t *list = gr_arena_array(words->arena, uint64_t, GR_REPLICAS_MAX);
-    for (char *end; *at != 0 && m->relay_count < GR_REPLICAS_MAX; at = end + (*end == ','))
-        list[m->relay_count++] = words->ring->member[strtoul(at, &end, 10)].id;
-    m->relay_list = list;
-    m->asked_by = by == NULL ? 0 : words_member(words, by);
+    for (char *end; *at != 0 && m->delta.relay_count < GR_REPLICAS_MAX; at = end + (*end == ','))
+        list[m->delta.relay_count++] = words->ring->member[strtoul(at, &end, 10)].id;
+    m->delta.relay_list = list;
+    m->delta.asked_by = by == NULL ? 0 : words_member(words, by);
 }

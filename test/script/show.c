@@ -3,17 +3,17 @@
 
 #include "test/script/play.h"
 
-static void show_page(struct text *text, struct words *words, const struct gr_message *m)
+static void show_page(struct text *text, struct words *words, const struct gr_key_page *page)
 {
     text_add(text, " ");
-    text_context(text, &m->context);
+    text_context(text, &page->fill);
     text_add(text, " end=");
-    text_cursor(text, words, m->cursor);
-    for (uint32_t i = 0; i < m->entry_count; i++) {
+    text_cursor(text, words, page->end);
+    for (uint32_t i = 0; i < page->entry_count; i++) {
         text_add(text, " ");
-        text_bytes(text, m->entry[i].key.key);
+        text_bytes(text, page->entry[i].key.key);
         text_add(text, " ");
-        text_record(text, &m->entry[i].record);
+        text_record(text, &page->entry[i].record);
     }
 }
 
@@ -29,7 +29,7 @@ static void show_outcome(struct text *text, enum gr_outcome outcome, enum gr_err
 
 const char *show_type_name(enum gr_message_type type)
 {
-#define NAME(symbol, number, name, ...) [number] = (name),
+#define NAME(symbol, number, name, ...) [number] = #name,
     static const char *const names[GR_MSG_TYPE_COUNT] = {GR_MESSAGE_TABLE(NAME)};
     return names[type];
 }
@@ -43,20 +43,20 @@ static void show_answer(struct text *text, struct words *words, const struct gr_
     }
     text_add(text, " ");
     if (m->type == GR_MSG_DRAWN && m->status == GR_OK) {
-        text_dot(text, &m->dot);
+        text_dot(text, &m->drawn.dot);
         text_add(text, " ");
-        text_context(text, &m->context);
-        if (m->above != 0)
+        text_context(text, &m->drawn.context);
+        if (m->drawn.above != 0)
             text_add(text, " above=");
-        if (m->above != 0)
-            text_hybrid(text, m->above);
-        if (m->record.count > 0) {
+        if (m->drawn.above != 0)
+            text_hybrid(text, m->drawn.above);
+        if (m->drawn.record.count > 0) {
             text_add(text, " ");
-            text_record(text, &m->record);
+            text_record(text, &m->drawn.record);
         }
-        if (m->shown.size > 0) {
+        if (m->drawn.shown.size > 0) {
             text_add(text, " shown=");
-            text_bytes(text, m->shown);
+            text_bytes(text, m->drawn.shown);
         }
         return;
     }
@@ -64,15 +64,30 @@ static void show_answer(struct text *text, struct words *words, const struct gr_
     if (m->status != GR_OK)
         return;
     if (m->type == GR_MSG_ACK)
-        text_add(text, "%s", m->durable ? " durable" : "");
+        text_add(text, "%s", m->ack.durable ? " durable" : "");
     else if (m->type == GR_MSG_PAGE)
-        show_page(text, words, m);
+        show_page(text, words, &m->page.keys);
     else if (m->type == GR_MSG_COUNTED)
-        text_add(text, " %lld", (long long)m->count);
+        text_add(text, " %lld", (long long)m->counted.keys);
     else {
         text_add(text, " ");
-        text_record(text, &m->record);
+        text_record(text, &m->state.record);
     }
+}
+
+static void show_delta(struct text *text, const struct gr_msg_delta *delta)
+{
+    text_add(text, " ");
+    text_dot(text, &delta->dot);
+    text_add(text, " ");
+    text_record(text, &delta->record);
+    text_add(text, "%s", delta->must_sync ? " durable" : "");
+    for (uint32_t i = 0; i < delta->relay_count; i++)
+        text_add(text, "%s%d", i == 0 ? " relay=" : ",", words_place(delta->relay_list[i]));
+    if (delta->asked_by != 0)
+        text_add(text, " by=%d", words_place(delta->asked_by));
+    if (delta->owed_to != 0)
+        text_add(text, " for=%d", words_place(delta->owed_to));
 }
 
 static void show_message(struct text *text, struct words *words, const struct gr_message *m)
@@ -86,21 +101,21 @@ static void show_message(struct text *text, struct words *words, const struct gr
     text_add(text, " ");
     text_name(text, &words->calls, 'c', m->id);
     if (m->type == GR_MSG_COUNT) {
-        for (uint32_t i = 0; i < m->partition_count; i++)
-            text_add(text, " p%d", m->partition_list[i]);
+        for (uint32_t i = 0; i < m->count.partition_count; i++)
+            text_add(text, " p%d", m->count.partition_list[i]);
         return;
     }
     if (m->type == GR_MSG_MATCH) {
-        for (uint32_t i = 0; i < m->hash_count; i++) {
+        for (uint32_t i = 0; i < m->match.key_count; i++) {
             text_add(text, " ");
-            text_bytes(text, m->key_list[i].key);
+            text_bytes(text, m->match.key_list[i].key);
         }
         return;
     }
     if (m->type == GR_MSG_SCAN) {
-        text_add(text, " p%u from=", m->partition);
-        text_cursor(text, words, m->cursor);
-        text_add(text, " limit=%u", m->limit);
+        text_add(text, " p%u from=", m->scan.partition);
+        text_cursor(text, words, m->scan.cursor);
+        text_add(text, " limit=%u", m->scan.limit);
         return;
     }
     text_add(text, " ");
@@ -114,22 +129,15 @@ static void show_message(struct text *text, struct words *words, const struct gr
         else
             text_context(text, &m->draw.seen);
     } else if (m->type == GR_MSG_READ) {
-        text_add(text, "%s", m->bare ? " bare" : "");
+        text_add(text, "%s", m->read.without_values ? " bare" : "");
+        if (m->read.owed_to != 0)
+            text_add(text, " for=%d", words_place(m->read.owed_to));
+    } else if (m->type == GR_MSG_DELTA) {
+        show_delta(text, &m->delta);
     } else {
-        if (m->type == GR_MSG_DELTA) {
-            text_add(text, " ");
-            text_dot(text, &m->dot);
-        }
         text_add(text, " ");
-        text_record(text, &m->record);
-        text_add(text, "%s", m->durable ? " durable" : "");
+        text_record(text, m->type == GR_MSG_REPAIR ? &m->repair.record : &GR_RECORD_NOTHING);
     }
-    for (uint32_t i = 0; i < m->relay_count; i++)
-        text_add(text, "%s%d", i == 0 ? " relay=" : ",", words_place(m->relay_list[i]));
-    if (m->asked_by != 0)
-        text_add(text, " by=%d", words_place(m->asked_by));
-    if (m->owed_to != 0)
-        text_add(text, " for=%d", words_place(m->owed_to));
     if (m->type != GR_MSG_REPAIR)
         text_add(text, " within=%ums", m->deadline_ms);
 }

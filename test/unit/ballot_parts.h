@@ -81,16 +81,13 @@ static inline const struct gr_vote_reply *some_vote(
 static inline void add_ballot(
     struct gr_random *random, struct gr_arena *arena, struct gr_message *m)
 {
-    if (m->type == GR_MSG_BALLOT || m->type == GR_MSG_VOTE)
-        m->partition = (uint32_t)gr_random_below(random, GR_PARTITIONS_MAX);
+    uint32_t partition = (uint32_t)gr_random_below(random, GR_PARTITIONS_MAX);
     if (m->type == GR_MSG_BALLOT)
-        m->ballot = some_ballot(random, arena);
-    if (m->type == GR_MSG_VOTE) {
-        m->status = (enum gr_err)gr_random_below(random, GR_ERR_COUNT);
-        m->vote = some_vote(random, arena);
-    }
+        m->ballot = (struct gr_msg_ballot){partition, some_ballot(random, arena)};
+    if (m->type == GR_MSG_VOTE)
+        m->vote = (struct gr_msg_vote){partition, some_vote(random, arena)};
     if (m->type == GR_MSG_FLOOR_IF)
-        m->hash = gr_random_next(random);
+        m->floor_if.patterns = gr_random_next(random);
 }
 
 static inline bool same_voters(const struct gr_voter_set *a, const struct gr_voter_set *b)

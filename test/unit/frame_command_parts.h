@@ -213,40 +213,42 @@ static inline void add_command(
     if (m->type == GR_MSG_RESULT)
         m->result = some_result(random, arena);
     if (m->type == GR_MSG_ACKED) {
-        m->ticket = some_u64(random);
-        m->acks = some_replicas(random);
-        m->durable_acks = (uint8_t)gr_random_below(random, m->acks + 1u);
+        m->acked.ticket = some_u64(random);
+        m->acked.acks = some_replicas(random);
+        m->acked.durable_acks = (uint8_t)gr_random_below(random, m->acked.acks + 1u);
     }
     if (m->type == GR_MSG_MATCH) {
-        m->hash_count = 1 + (uint32_t)gr_random_below(random, GR_MATCH_KEYS_MAX);
-        struct gr_key *key = gr_arena_array(arena, struct gr_key, m->hash_count);
-        uint64_t *fingerprint = gr_arena_array(arena, uint64_t, m->hash_count);
-        for (uint32_t i = 0; i < m->hash_count; i++) {
+        m->match.key_count = 1 + (uint32_t)gr_random_below(random, GR_MATCH_KEYS_MAX);
+        struct gr_key *key = gr_arena_array(arena, struct gr_key, m->match.key_count);
+        uint64_t *fingerprint = gr_arena_array(arena, uint64_t, m->match.key_count);
+        for (uint32_t i = 0; i < m->match.key_count; i++) {
             key[i] = some_key(random, arena);
             fingerprint[i] = gr_random_next(random);
         }
-        m->key_list = key;
-        m->hash_list = fingerprint;
+        m->match.key_list = key;
+        m->match.fingerprint_list = fingerprint;
     }
     if (m->type == GR_MSG_CLAIMED)
-        m->idle_ms = (uint32_t)gr_random_below(random, UINT32_MAX);
-    if (m->type == GR_MSG_BID || m->type == GR_MSG_CHECK) {
-        m->hash_count = (uint32_t)gr_random_below(random, 4);
-        uint64_t *id = gr_arena_array(arena, uint64_t, m->hash_count);
-        for (uint32_t i = 0; i < m->hash_count; i++)
-            id[i] = gr_random_next(random);
-        m->hash_list = id;
-    }
-    if (m->type == GR_MSG_CHECK && some_flag(random))
-        m->check = (struct gr_check){.is_demoted = true, .is_overdue = some_flag(random)};
+        m->claimed = (struct gr_msg_claimed){some_flag(random), (uint32_t)some_u64(random)};
+    uint32_t count = (uint32_t)gr_random_below(random, 4);
+    uint64_t *id = gr_arena_array(arena, uint64_t, count);
+    for (uint32_t i = 0; i < count; i++)
+        id[i] = gr_random_next(random);
+    bool flag = some_flag(random);
+    if (m->type == GR_MSG_BID)
+        m->bid = (struct gr_msg_bid){gr_random_next(random), id, count};
+    if (m->type == GR_MSG_CHECK)
+        m->check = (struct gr_msg_check){flag, flag && some_flag(random), id, count};
     if (m->type == GR_MSG_CHECKED)
-        m->check.store_us = (uint32_t)gr_random_below(random, UINT32_MAX);
-    if (m->type == GR_MSG_CLAIM || m->type == GR_MSG_BID)
-        m->ticket = gr_random_next(random);
-    m->degraded = m->type == GR_MSG_DELTA && some_flag(random);
+        m->checked.store_us = (uint32_t)gr_random_below(random, UINT32_MAX);
+    if (m->type == GR_MSG_CLAIM)
+        m->claim.ticket = gr_random_next(random);
     if (m->type == GR_MSG_MATCHED)
-        m->hash = gr_random_next(random);
-    m->draining = (m->type == GR_MSG_PING || m->type == GR_MSG_PONG) && some_flag(random);
+        m->matched.bits = gr_random_next(random);
+    if (m->type == GR_MSG_PING)
+        m->ping.draining = flag;
+    if (m->type == GR_MSG_PONG)
+        m->pong.confirms_draining = flag;
 }
 
 static inline bool same_section(const struct gr_section *a, const struct gr_section *b)

@@ -172,7 +172,7 @@ static void test_result_fields(void **state)
 static void test_short_messages(void **state)
 {
     (void)state;
-    struct gr_message m = {.type = GR_MSG_ACKED, .acks = 2};
+    struct gr_message m = {.type = GR_MSG_ACKED, .acked.acks = 2};
     CHECK_BYTE(&m, FIELDS + 1, GR_REPLICAS_MAX, GR_REPLICAS_MAX + 1);
     CHECK_BYTE(&m, FIELDS + 2, 2, 3);
     m.type = GR_MSG_PING;

@@ -272,7 +272,7 @@ static void test_context_is_normalised(void **state)
     struct gr_actor a = {1000, 1}, b = {1001, 1};
     struct gr_dot vv[] = {{a, 6}, {b, 1}}, cloud[] = {{a, 9}};
     struct gr_context want = {.vv = vv, .vv_count = 2, .cloud = cloud, .cloud_count = 1};
-    assert_true(gr_context_equal(&m.record.context, &want));
+    assert_true(gr_context_equal(&m.state.record.context, &want));
     gr_arena_deinit(&arena);
     gr_writer_deinit(&body);
 }

@@ -7,41 +7,6 @@
 #include "test/unit/ballot_parts.h"
 #include "test/unit/frame_command_parts.h"
 
-static inline void add_entries(
-    struct gr_random *random, struct gr_arena *arena, struct gr_message *m)
-{
-    m->entry_count = (uint32_t)gr_random_below(random, 6);
-    struct gr_entry *entry = gr_arena_array(arena, struct gr_entry, m->entry_count);
-    for (uint32_t i = 0; i < m->entry_count; i++) {
-        entry[i].key = some_key(random, arena);
-        entry[i].record = some_record(random, arena, SOME_BARE);
-    }
-    m->entry = entry;
-}
-
-static inline void add_listing(
-    struct gr_random *random, struct gr_arena *arena, struct gr_message *m)
-{
-    m->bare = m->type == GR_MSG_PAGE && gr_random_chance(random, 500);
-    if (m->type == GR_MSG_SCAN) {
-        struct gr_key key = some_key(random, arena);
-        m->listing = (struct gr_listing){key.bucket, key.key, gr_random_chance(random, 500)};
-    } else if (m->bare) {
-        m->skipped.keys = (uint32_t)gr_random_below(random, 80000);
-        m->skipped.unmatched = (uint32_t)gr_random_below(random, m->skipped.keys + 1);
-    }
-}
-
-static inline void add_partitions(
-    struct gr_random *random, struct gr_arena *arena, struct gr_message *m)
-{
-    m->partition_count = (uint32_t)gr_random_below(random, 50);
-    uint16_t *list = gr_arena_array(arena, uint16_t, m->partition_count);
-    for (uint32_t i = 0; i < m->partition_count; i++)
-        list[i] = (uint16_t)gr_random_below(random, GR_PARTITIONS_MAX);
-    m->partition_list = list;
-}
-
 static inline struct gr_clock some_clock(struct gr_random *random, struct gr_arena *arena)
 {
     struct gr_clock clock = {.row = gr_arena_array(arena, struct gr_clock_row, 8)};
@@ -64,96 +29,207 @@ static inline struct gr_clock some_clock(struct gr_random *random, struct gr_are
     return clock;
 }
 
-static inline void add_clocks(
-    struct gr_random *random, struct gr_arena *arena, struct gr_message *m, uint32_t count)
+// Parallel lists of `count` random items.
+struct lists {
+    uint32_t count;
+    uint16_t *partition;
+    uint64_t *hash;
+    struct gr_clock *clock;
+};
+
+static inline struct lists some_lists(
+    struct gr_random *random, struct gr_arena *arena, uint32_t count)
 {
-    struct gr_clock *clock = gr_arena_array(arena, struct gr_clock, count);
-    for (uint32_t i = 0; i < count; i++)
-        clock[i] = some_clock(random, arena);
-    m->clock_list = clock;
-    m->clock_count = count;
+    struct lists lists = {count, gr_arena_array(arena, uint16_t, count),
+        gr_arena_array(arena, uint64_t, count), gr_arena_array(arena, struct gr_clock, count)};
+    for (uint32_t i = 0; i < count; i++) {
+        lists.partition[i] = (uint16_t)gr_random_below(random, GR_PARTITIONS_MAX);
+        lists.hash[i] = some_u64(random);
+        lists.clock[i] = some_clock(random, arena);
+    }
+    return lists;
 }
 
-static inline void add_sums(struct gr_random *random, struct gr_arena *arena, struct gr_message *m)
+static inline const uint64_t *some_digests(struct gr_random *random, struct gr_arena *arena)
 {
-    m->sum_count = (uint32_t)gr_random_below(random, GR_MERKLE_LEAVES_MAX + 1);
-    struct gr_sum *sum = gr_arena_array(arena, struct gr_sum, m->sum_count);
-    for (uint32_t i = 0; i < m->sum_count; i++)
+    uint64_t *digest = gr_arena_array(arena, uint64_t, GR_PAGES);
+    for (uint32_t i = 0; i < GR_PAGES; i++)
+        digest[i] = some_u64(random);
+    return digest;
+}
+
+static inline const struct gr_sum *some_sums(
+    struct gr_random *random, struct gr_arena *arena, uint32_t *ret_count)
+{
+    *ret_count = (uint32_t)gr_random_below(random, GR_MERKLE_LEAVES_MAX + 1);
+    struct gr_sum *sum = gr_arena_array(arena, struct gr_sum, *ret_count);
+    for (uint32_t i = 0; i < *ret_count; i++)
         sum[i] = (struct gr_sum){gr_random_next(random), gr_random_next(random)};
-    m->sum_list = sum;
+    return sum;
 }
 
-static inline void add_hashes(
+static inline struct gr_pruning some_pruning(struct gr_random *random)
+{
+    if (some_flag(random))
+        return (struct gr_pruning){0};
+    return (struct gr_pruning){
+        .view = some_u64(random), .done = 1 + gr_random_below(random, UINT32_MAX)};
+}
+
+static inline struct gr_key_page some_page(struct gr_random *random, struct gr_arena *arena)
+{
+    uint32_t count = (uint32_t)gr_random_below(random, 6);
+    struct gr_entry *entry = gr_arena_array(arena, struct gr_entry, count);
+    for (uint32_t i = 0; i < count; i++) {
+        entry[i].key = some_key(random, arena);
+        entry[i].record = some_record(random, arena, SOME_BARE);
+    }
+    return (struct gr_key_page){
+        entry, count, some_context(random, arena), gr_random_below(random, GR_CURSOR_END + 1)};
+}
+
+// The messages that have a list of partitions, or ask for one.
+static inline void add_lists(struct gr_random *random, struct gr_arena *arena, struct gr_message *m)
+{
+    struct lists all = some_lists(random, arena, (uint32_t)gr_random_below(random, 50));
+    struct gr_pruning pruning = some_pruning(random);
+    bool flag = some_flag(random);
+    if (m->type == GR_MSG_PROBE)
+        m->probe = (struct gr_msg_probe){gr_random_next(random), pruning};
+    if (m->type == GR_MSG_PROBED)
+        m->probed = (struct gr_msg_probed){all.partition, all.hash, all.count, pruning};
+    if (m->type == GR_MSG_COVER)
+        m->cover = (struct gr_msg_cover){all.partition, all.clock, all.count, pruning, flag};
+    if (m->type == GR_MSG_COVERED)
+        m->covered = (struct gr_msg_covered){all.partition, all.count};
+    if (m->type == GR_MSG_COUNT)
+        m->count = (struct gr_msg_count){all.partition, all.count};
+    if (m->type == GR_MSG_BOOKS)
+        m->books.of_hints = flag;
+    if (m->type == GR_MSG_BOOKED)
+        m->booked = (struct gr_msg_booked){flag, all.partition, all.clock, all.count};
+    if (m->type == GR_MSG_POLL)
+        m->poll = (struct gr_msg_poll){gr_random_next(random), gr_random_next(random)};
+    if (m->type == GR_MSG_POLLED)
+        m->polled =
+            (struct gr_msg_polled){flag, all.partition, all.clock, all.hash, flag ? 0 : all.count};
+}
+
+static inline void add_exchange(
     struct gr_random *random, struct gr_arena *arena, struct gr_message *m)
 {
-    add_partitions(random, arena, m);
-    m->hash_count = m->partition_count;
-    uint64_t *hash = gr_arena_array(arena, uint64_t, m->hash_count);
-    for (uint32_t i = 0; i < m->hash_count; i++)
-        hash[i] = gr_random_next(random);
-    m->hash_list = hash;
+    uint32_t partition = (uint32_t)gr_random_below(random, GR_PARTITIONS_MAX);
+    struct gr_partition_history history = {some_flag(random), some_flag(random), some_flag(random)};
+    const struct gr_clock *clock = some_lists(random, arena, 2).clock;
+    if (m->type == GR_MSG_BEGIN)
+        m->begin = (struct gr_msg_begin){partition, history, some_pruning(random)};
+    if (m->type == GR_MSG_BEGUN) {
+        m->begun = (struct gr_msg_begun){.history = history,
+            .pruning = some_pruning(random),
+            .clock = some_flag(random) ? clock : NULL};
+        m->begun.sum_list = some_sums(random, arena, &m->begun.sum_count);
+    }
+    if (m->type == GR_MSG_BRANCH)
+        m->branch.branches = (uint32_t)gr_random_below(random, 1 << GR_MERKLE_BRANCHES);
+    if (m->type == GR_MSG_LEAVES)
+        m->leaves.sum_list = some_sums(random, arena, &m->leaves.sum_count);
+    if (m->type == GR_MSG_RANGE)
+        m->range = (struct gr_msg_range){gr_random_below(random, GR_CURSOR_END + 1),
+            gr_random_below(random, GR_CURSOR_END + 1), (uint32_t)some_u64(random),
+            some_flag(random)};
+    if (m->type == GR_MSG_JOIN)
+        m->join = (struct gr_msg_join){partition, clock};
+    if (m->type == GR_MSG_SEEN)
+        m->seen = (struct gr_msg_seen){partition, clock, clock + 1};
 }
 
-static inline void add_entropy(
-    struct gr_random *random, struct gr_arena *arena, struct gr_message *m)
+static inline void add_offer(struct gr_random *random, struct gr_arena *arena, struct gr_message *m)
 {
-    enum gr_message_type type = m->type;
-    if (type == GR_MSG_PROBE)
-        m->hash = gr_random_next(random);
-    if (type == GR_MSG_PROBED)
-        add_hashes(random, arena, m);
-    if (type == GR_MSG_COVER || type == GR_MSG_COVERED)
-        add_partitions(random, arena, m);
-    if (type == GR_MSG_COVER)
-        m->durable = gr_random_chance(random, 500);
-    if (type == GR_MSG_COVER)
-        add_clocks(random, arena, m, m->partition_count);
-    if (type == GR_MSG_BEGUN || type == GR_MSG_JOIN)
-        add_clocks(random, arena, m, 1);
-    if (type == GR_MSG_SEEN)
-        add_clocks(random, arena, m, 2);
-    if (type == GR_MSG_BEGUN || type == GR_MSG_LEAVES)
-        add_sums(random, arena, m);
-    if (type == GR_MSG_BEGIN || type == GR_MSG_JOIN || type == GR_MSG_SEEN)
-        m->partition = (uint32_t)gr_random_below(random, GR_PARTITIONS_MAX);
-    if (type == GR_MSG_BEGIN || type == GR_MSG_BEGUN) {
-        m->doubtful = gr_random_chance(random, 500);
-        m->lacking = gr_random_chance(random, 500);
-        m->passed = gr_random_chance(random, 500);
-    }
-    bool compares = type == GR_MSG_PROBE || type == GR_MSG_PROBED || type == GR_MSG_COVER ||
-                    type == GR_MSG_BEGIN || type == GR_MSG_BEGUN;
-    if (compares && gr_random_chance(random, 500)) {
-        m->done = 1 + gr_random_below(random, UINT32_MAX);
-        m->view = some_u64(random);
-    }
-    if (type == GR_MSG_BRANCH)
-        m->branches = (uint32_t)gr_random_below(random, 1 << GR_MERKLE_BRANCHES);
-    if (type == GR_MSG_RANGE) {
-        m->cursor = gr_random_below(random, GR_CURSOR_END + 1);
-        m->cursor_end = gr_random_below(random, GR_CURSOR_END + 1);
-        m->limit = (uint32_t)some_u64(random);
-    }
-    if (type == GR_MSG_VERIFY)
-        m->member = gr_random_below(random, GR_MEMBER_ID_MAX + 1);
-    if (type == GR_MSG_OFFER || type == GR_MSG_OFFERED) {
-        m->index = (uint32_t)some_u64(random);
-        m->verified = gr_random_chance(random, 500);
-        m->record = some_record(random, arena, type == GR_MSG_OFFER ? SOME_ALL : SOME_ANY);
-    }
+    if (gr_message_offer(m) == NULL)
+        return;
+    struct gr_offer offer = {
+        some_record(random, arena, m->type == GR_MSG_OFFERED ? SOME_ANY : SOME_ALL),
+        (uint32_t)some_u64(random), some_flag(random)};
+    uint16_t part =
+        (uint16_t)(some_flag(random) ? GR_PART_TABLE : gr_random_below(random, GR_PART_WHOLE + 1));
+    if (m->type == GR_MSG_OFFER)
+        m->offer = offer;
+    if (m->type == GR_MSG_OFFERED)
+        m->offered.offer = offer;
+    if (m->type == GR_MSG_PART)
+        m->part = (struct gr_msg_part){offer, part};
+    if (m->type != GR_MSG_PARTED)
+        return;
+    m->status = some_flag(random) ? GR_OK : GR_ERR_BUSY;
+    bool has_table = m->status == GR_OK && part == GR_PART_TABLE;
+    m->parted = (struct gr_msg_parted){offer, part, has_table ? some_digests(random, arena) : NULL};
 }
 
-// A DELTA is owed to somebody, or passed on, or to be passed on.
-static inline void add_relay(struct gr_random *random, struct gr_arena *arena, struct gr_message *m)
+// It is owed to a member, or was passed on, or is to be passed on.
+static inline struct gr_msg_delta some_delta(struct gr_random *random, struct gr_arena *arena)
 {
-    uint64_t kind = gr_random_below(random, 3);
-    m->owed_to = kind == 0 ? m->owed_to : 0;
-    m->asked_by = kind == 1 ? gr_random_below(random, GR_MEMBER_ID_MAX + 1) : 0;
-    m->relay_count = kind == 2 ? (uint32_t)gr_random_below(random, GR_REPLICAS_MAX) : 0;
+    uint64_t kind = gr_random_below(random, 3),
+             member = gr_random_below(random, GR_MEMBER_ID_MAX + 1);
     uint64_t *list = gr_arena_array(arena, uint64_t, GR_REPLICAS_MAX);
-    for (uint32_t i = 0; i < m->relay_count; i++)
+    for (uint32_t i = 0; i < GR_REPLICAS_MAX; i++)
         list[i] = 1 + gr_random_below(random, GR_MEMBER_ID_MAX);
-    m->relay_list = list;
+    struct gr_msg_delta delta = {.record = some_record(random, arena, SOME_ALL),
+        .dot = some_dot(random),
+        .owed_to = kind == 0 ? member : 0,
+        .asked_by = kind == 1 ? member : 0,
+        .relay_list = list,
+        .relay_count = kind == 2 ? (uint32_t)gr_random_below(random, GR_REPLICAS_MAX) : 0,
+        .must_sync = some_flag(random),
+        .doubtful = some_flag(random),
+        .degraded = some_flag(random)};
+    delta.without_values = delta.owed_to == 0 && delta.record.folder == NULL && some_flag(random);
+    if (delta.without_values)
+        delta.record = gr_record_copy(arena, &delta.record, true);
+    return delta;
+}
+
+static inline struct gr_msg_state some_key_state(struct gr_random *random, struct gr_arena *arena)
+{
+    struct gr_msg_state state = {.record = some_record(random, arena, SOME_ANY),
+        .has_recency = some_flag(random),
+        .unverified = some_flag(random),
+        .marked = some_flag(random)};
+    if (state.has_recency) {
+        state.recency.ring = gr_random_next(random);
+        state.recency.known = some_flag(random);
+        state.recency.lag.ns = state.recency.known ? (int64_t)(some_u64(random) >> 2) : 0;
+    }
+    if (gr_random_chance(random, 300))
+        state.clock = some_lists(random, arena, 1).clock;
+    else if (gr_random_chance(random, 100))
+        state.page_digests = some_digests(random, arena);
+    return state;
+}
+
+static inline void add_request(
+    struct gr_random *random, struct gr_arena *arena, struct gr_message *m)
+{
+    uint64_t member = gr_random_below(random, GR_MEMBER_ID_MAX + 1);
+    if (m->type == GR_MSG_DELTA)
+        m->delta = some_delta(random, arena);
+    if (m->type == GR_MSG_ACK) {
+        struct gr_record report = some_record(random, arena, SOME_ALL);
+        m->ack =
+            (struct gr_msg_ack){some_flag(random), report.count > 0 ? report : GR_RECORD_NOTHING};
+    }
+    if (m->type == GR_MSG_READ)
+        m->read = (struct gr_msg_read){
+            some_scope(random, arena), member, some_flag(random), some_flag(random)};
+    if (m->type == GR_MSG_STATE)
+        m->state = some_key_state(random, arena);
+    if (m->type == GR_MSG_REPAIR)
+        m->repair.record = some_record(random, arena, SOME_ALL);
+    if (m->type == GR_MSG_VERIFY)
+        m->verify.member = member;
+    if (m->type == GR_MSG_COUNTED)
+        m->counted = (struct gr_msg_counted){
+            (int64_t)gr_random_below(random, ((uint64_t)1 << 54) + 1) - ((int64_t)1 << 53),
+            (uint8_t)some_u64(random)};
 }
 
 static inline void add_draw(struct gr_random *random, struct gr_arena *arena, struct gr_message *m)
@@ -179,87 +255,49 @@ static inline void add_draw(struct gr_random *random, struct gr_arena *arena, st
     if (m->type == GR_MSG_DRAW && (m->draw.count == NULL || m->draw.count->read))
         m->draw.shares = some_record(random, arena, SOME_ALL);
     if (m->type == GR_MSG_DRAWN && m->status == GR_OK) {
-        m->dot = some_dot(random);
-        m->above = gr_random_next(random);
-        m->context = some_context(random, arena);
-        m->record = some_record(random, arena, SOME_ALL);
-        m->shown = some_bytes(random, arena, 0, GR_NUMBER_TEXT_BYTES);
+        m->drawn.dot = some_dot(random);
+        m->drawn.doubtful = some_flag(random);
+        m->drawn.above = gr_random_next(random);
+        m->drawn.context = some_context(random, arena);
+        m->drawn.record = some_record(random, arena, SOME_ALL);
+        m->drawn.shown = some_bytes(random, arena, 0, GR_NUMBER_TEXT_BYTES);
     }
     if (m->type == GR_MSG_DRAW && m->draw.plain && m->draw.count == NULL)
         m->draw.may_read = gr_random_chance(random, 500);
 }
 
-// Only the fields that message.h names at the type; the others are zero, as a decoder leaves them.
-static inline void add_lag(struct gr_random *random, struct gr_arena *arena, struct gr_message *m)
-{
-    if (m->type == GR_MSG_READ || m->type == GR_MSG_STATE)
-        m->bounded = gr_random_chance(random, 500);
-    m->marked = m->type == GR_MSG_STATE && gr_random_chance(random, 500);
-    if (m->type == GR_MSG_STATE && m->bounded) {
-        m->recency.ring = gr_random_next(random);
-        m->recency.known = gr_random_chance(random, 500);
-        m->recency.lag.ns = m->recency.known ? (int64_t)(some_u64(random) >> 2) : 0;
-    }
-    if (m->type == GR_MSG_POLL) {
-        m->ring = gr_random_next(random);
-        m->hash = gr_random_next(random);
-    }
-    if (m->type != GR_MSG_POLLED || (m->bare = gr_random_chance(random, 300)))
-        return;
-    add_partitions(random, arena, m);
-    add_clocks(random, arena, m, m->partition_count);
-    uint64_t *hash = gr_arena_array(arena, uint64_t, m->partition_count);
-    for (uint32_t i = 0; i < m->partition_count; i++)
-        hash[i] = some_u64(random);
-    m->hash_list = hash;
-    m->hash_count = m->partition_count;
-}
-
-static inline void add_part(struct gr_random *random, struct gr_arena *arena, struct gr_message *m)
-{
-    if (m->type == GR_MSG_STATE && gr_random_chance(random, 300))
-        add_clocks(random, arena, m, 1);
-    if (m->type != GR_MSG_PART && m->type != GR_MSG_PARTED)
-        return;
-    m->index = (uint32_t)some_u64(random);
-    m->verified = some_flag(random);
-    m->part =
-        (uint16_t)(some_flag(random) ? GR_PART_TABLE : gr_random_below(random, GR_PART_WHOLE + 1));
-    m->record = some_record(random, arena, SOME_ALL);
-    if (m->type == GR_MSG_PART)
-        m->key = some_key(random, arena);
-    else
-        m->status = some_flag(random) ? GR_OK : GR_ERR_BUSY;
-    if (m->type == GR_MSG_PART || m->status != GR_OK || m->part != GR_PART_TABLE)
-        return;
-    uint64_t *digest = gr_arena_array(arena, uint64_t, GR_PAGES);
-    for (uint32_t i = 0; i < GR_PAGES; i++)
-        digest[i] = some_u64(random);
-    m->hash_list = digest;
-    m->hash_count = GR_PAGES;
-}
-
 static inline void add_page(struct gr_random *random, struct gr_arena *arena, struct gr_message *m)
 {
-    bool asks_page = m->type == GR_MSG_SCAN || m->type == GR_MSG_DUMP;
-    bool is_page = m->type == GR_MSG_PAGE || m->type == GR_MSG_DUMPED;
-    if (asks_page || is_page)
-        m->cursor = gr_random_below(random, GR_CURSOR_END + 1);
-    if (asks_page) {
-        m->partition = (uint32_t)gr_random_below(random, GR_PARTITIONS_MAX);
-        m->limit = (uint32_t)some_u64(random);
+    uint32_t partition = (uint32_t)gr_random_below(random, GR_PARTITIONS_MAX);
+    gr_cursor cursor = gr_random_below(random, GR_CURSOR_END + 1);
+    if (m->type == GR_MSG_SCAN) {
+        struct gr_key key = some_key(random, arena);
+        m->scan = (struct gr_msg_scan){partition, cursor, (uint32_t)some_u64(random),
+            {key.bucket, key.key, some_flag(random)}};
     }
-    if (is_page) {
-        m->context = some_context(random, arena);
-        add_entries(random, arena, m);
+    if (m->type == GR_MSG_DUMP)
+        m->dump = (struct gr_msg_dump){partition, cursor};
+    if (m->type == GR_MSG_DUMPED)
+        m->dumped = some_page(random, arena);
+    if (m->type != GR_MSG_PAGE)
+        return;
+    m->page = (struct gr_msg_page){.keys = some_page(random, arena),
+        .has_skipped = some_flag(random),
+        .unverified = some_flag(random)};
+    if (m->page.has_skipped) {
+        m->page.skipped.keys = (uint32_t)gr_random_below(random, 80000);
+        m->page.skipped.unmatched = (uint32_t)gr_random_below(random, m->page.skipped.keys + 1);
     }
-    if (m->type == GR_MSG_SCAN || m->type == GR_MSG_PAGE)
-        add_listing(random, arena, m);
 }
 
+// The fields that are not sent are zero, as a decoder leaves them.
 static inline struct gr_message some_message(
     struct gr_random *random, struct gr_arena *arena, enum gr_message_type type)
 {
+    enum { NONE, STATUS, KEY, STATUS_KEY };
+#define PREFIX(symbol, number, name, fields, prefix, ...) [number] = (prefix),
+    static const int prefixes[] = {GR_MESSAGE_TABLE(PREFIX)};
+#undef PREFIX
     struct gr_message m = {
         .type = type,
         .id = some_u64(random),
@@ -269,56 +307,17 @@ static inline struct gr_message some_message(
         .hybrid = gr_random_next(random),
         .deadline_ms = (uint32_t)some_u64(random),
     };
-    if (type == GR_MSG_COMMAND || type == GR_MSG_DELTA || type == GR_MSG_READ ||
-        type == GR_MSG_REPAIR || type == GR_MSG_OFFER || type == GR_MSG_VERIFY ||
-        type == GR_MSG_DRAW || type == GR_MSG_DRAWN || type == GR_MSG_CLAIM || type == GR_MSG_BID)
+    if ((prefixes[type] & KEY) || type == GR_MSG_COMMAND)
         m.key = some_key(random, arena);
-    if (type == GR_MSG_ACK || type == GR_MSG_STATE || type == GR_MSG_PAGE ||
-        type == GR_MSG_COUNTED || type == GR_MSG_BEGUN || type == GR_MSG_LEAVES ||
-        type == GR_MSG_OFFERED || type == GR_MSG_JOINED || type == GR_MSG_DRAWN ||
-        type == GR_MSG_DUMPED || type == GR_MSG_CLAIMED)
+    if (prefixes[type] & STATUS)
         m.status = (enum gr_err)gr_random_below(random, GR_ERR_COUNT);
     add_command(random, arena, &m);
+    add_request(random, arena, &m);
     add_draw(random, arena, &m);
-    if (type == GR_MSG_DELTA || type == GR_MSG_REPAIR)
-        m.record = some_record(random, arena, SOME_ALL);
-    if (type == GR_MSG_DELTA)
-        m.dot = some_dot(random);
-    if (type == GR_MSG_DELTA || type == GR_MSG_READ)
-        m.owed_to = gr_random_below(random, GR_MEMBER_ID_MAX + 1);
-    if (type == GR_MSG_DELTA)
-        add_relay(random, arena, &m);
-    m.durable = (type == GR_MSG_ACK || type == GR_MSG_DELTA) && gr_random_chance(random, 500);
-    if (type == GR_MSG_DELTA || type == GR_MSG_DRAWN)
-        m.doubtful = gr_random_chance(random, 500);
-    m.bare = type == GR_MSG_READ && gr_random_chance(random, 500);
-    if (type == GR_MSG_DELTA && m.owed_to == 0 && m.piece_total == 0 && m.record.folder == NULL &&
-        gr_random_chance(random, 500)) {
-        m.bare = true;
-        m.record = gr_record_copy(arena, &m.record, true);
-    }
-    if (type == GR_MSG_READ)
-        m.scope = some_scope(random, arena);
-    if (type == GR_MSG_ACK) {
-        struct gr_record report = some_record(random, arena, SOME_ALL);
-        m.record = report.count > 0 ? report : GR_RECORD_NOTHING;
-    }
-    if (type == GR_MSG_STATE)
-        m.record = some_record(random, arena, SOME_ANY);
     add_page(random, arena, &m);
-    if (type == GR_MSG_COUNT)
-        add_partitions(random, arena, &m);
-    if (type == GR_MSG_COUNTED)
-        m.count = (int64_t)gr_random_below(random, ((uint64_t)1 << 54) + 1) - ((int64_t)1 << 53);
-    if (type == GR_MSG_BOOKS || type == GR_MSG_BOOKED || type == GR_MSG_CLAIMED)
-        m.bare = gr_random_chance(random, 500);
-    if (type == GR_MSG_BOOKED) {
-        add_partitions(random, arena, &m);
-        add_clocks(random, arena, &m, m.partition_count);
-    }
-    add_entropy(random, arena, &m);
-    add_lag(random, arena, &m);
-    add_part(random, arena, &m);
+    add_lists(random, arena, &m);
+    add_exchange(random, arena, &m);
+    add_offer(random, arena, &m);
     add_ballot(random, arena, &m);
     return m;
 }
@@ -339,97 +338,224 @@ static inline bool same_draw(const struct gr_draw *a, const struct gr_draw *b)
            a->bytes == b->bytes && gr_context_equal(&a->seen, &b->seen);
 }
 
-static inline bool same_entropy(const struct gr_message *a, const struct gr_message *b)
+// These compare a field of `a` and `b`. SAME_ITEMS is for a list whose items have no padding.
+#define SAME(field)              (a->field == b->field)
+#define SAME_BY(same, field)     same(&a->field, &b->field)
+#define SAME_ITEMS(list, count)  same_items(a->list, b->list, (count) * sizeof *a->list)
+#define SAME_LIST(list, count)   (SAME(count) && SAME_ITEMS(list, a->count))
+#define SAME_PARTITIONS(name)    SAME_LIST(name.partition_list, name.partition_count)
+#define SAME_CLOCKS(list, count) same_clocks(a->list, b->list, (count))
+#define SAME_PRUNING(name)       (SAME(name.pruning.view) && SAME(name.pruning.done))
+#define SAME_HISTORY(name)                                                                         \
+    (SAME(name.history.doubtful) && SAME(name.history.lacking) && SAME(name.history.passed))
+
+static inline bool same_items(const void *a, const void *b, size_t bytes)
 {
-    bool same = a->hash == b->hash && a->hash_count == b->hash_count &&
-                a->clock_count == b->clock_count && a->sum_count == b->sum_count &&
-                a->branches == b->branches && a->cursor_end == b->cursor_end &&
-                a->index == b->index && a->part == b->part && a->verified == b->verified &&
-                a->member == b->member;
-    for (uint32_t i = 0; same && i < a->hash_count; i++)
-        same = a->hash_list[i] == b->hash_list[i];
-    for (uint32_t i = 0; same && i < a->clock_count; i++)
-        same = gr_clock_equal(&a->clock_list[i], &b->clock_list[i]);
-    for (uint32_t i = 0; same && i < a->sum_count; i++)
-        same = gr_sum_equal(a->sum_list[i], b->sum_list[i]);
+    return bytes == 0 || (a == NULL || b == NULL ? a == b : memcmp(a, b, bytes) == 0);
+}
+
+static inline bool same_clocks(const struct gr_clock *a, const struct gr_clock *b, uint32_t count)
+{
+    if (count > 0 && (a == NULL || b == NULL))
+        return a == b;
+    for (uint32_t i = 0; i < count; i++)
+        if (!gr_clock_equal(&a[i], &b[i]))
+            return false;
+    return true;
+}
+
+static inline bool same_page(const struct gr_key_page *a, const struct gr_key_page *b)
+{
+    bool same = SAME(entry_count) && SAME(end) && SAME_BY(gr_context_equal, fill);
+    for (uint32_t i = 0; same && i < a->entry_count; i++)
+        same = SAME_BY(same_key, entry[i].key) && SAME_BY(same_record, entry[i].record);
     return same;
 }
 
-// The member of the union that the type uses.
-static inline bool same_union(const struct gr_message *a, const struct gr_message *b)
+static inline bool same_offer(const struct gr_offer *a, const struct gr_offer *b)
+{
+    return SAME_BY(same_record, record) && SAME(index) && SAME(verified);
+}
+
+static inline bool same_delta(const struct gr_msg_delta *a, const struct gr_msg_delta *b)
+{
+    return SAME_BY(same_record, record) && SAME_BY(gr_dot_equal, dot) && SAME(owed_to) &&
+           SAME_LIST(relay_list, relay_count) && SAME(asked_by) && SAME(must_sync) &&
+           SAME(doubtful) && SAME(degraded) && SAME(without_values);
+}
+
+static inline bool same_drawn(const struct gr_msg_drawn *a, const struct gr_msg_drawn *b)
+{
+    return SAME_BY(gr_dot_equal, dot) && SAME_BY(gr_context_equal, context) && SAME(above) &&
+           SAME_BY(same_record, record) && gr_bytes_equal(a->shown, b->shown) && SAME(doubtful);
+}
+
+static inline bool same_key_state(const struct gr_msg_state *a, const struct gr_msg_state *b)
+{
+    return SAME_BY(same_record, record) && SAME_CLOCKS(clock, 1) &&
+           SAME_ITEMS(page_digests, GR_PAGES) && SAME(has_recency) && SAME(recency.ring) &&
+           SAME(recency.known) && SAME(recency.lag.ns) && SAME(unverified) && SAME(marked);
+}
+
+static inline bool same_match(const struct gr_msg_match *a, const struct gr_msg_match *b)
+{
+    bool same = SAME_LIST(fingerprint_list, key_count);
+    for (uint32_t i = 0; same && i < a->key_count; i++)
+        same = SAME_BY(same_key, key_list[i]);
+    return same;
+}
+
+static inline bool same_scan(const struct gr_msg_scan *a, const struct gr_msg_scan *b)
+{
+    return SAME(partition) && SAME(cursor) && SAME(limit) && SAME(listing.summarizes) &&
+           gr_bytes_equal(a->listing.bucket, b->listing.bucket) &&
+           gr_bytes_equal(a->listing.pattern, b->listing.pattern);
+}
+
+// Each of the next three functions compares some types, and passes the others on.
+static inline bool same_repair_fields(const struct gr_message *a, const struct gr_message *b)
+{
+    switch (a->type) {
+    case GR_MSG_PROBE:
+        return SAME(probe.hash) && SAME_PRUNING(probe);
+    case GR_MSG_PROBED:
+        return SAME_PARTITIONS(probed) && SAME_LIST(probed.hash_list, probed.partition_count) &&
+               SAME_PRUNING(probed);
+    case GR_MSG_COVER:
+        return SAME_PARTITIONS(cover) && SAME_CLOCKS(cover.clock_list, a->cover.partition_count) &&
+               SAME_PRUNING(cover) && SAME(cover.must_hold);
+    case GR_MSG_COVERED:
+        return SAME_PARTITIONS(covered);
+    case GR_MSG_POLL:
+        return SAME(poll.ring) && SAME(poll.hash);
+    case GR_MSG_POLLED:
+        return SAME(polled.is_equal) && SAME_PARTITIONS(polled) &&
+               SAME_CLOCKS(polled.clock_list, a->polled.partition_count) &&
+               SAME_LIST(polled.floor_hash_list, polled.partition_count);
+    case GR_MSG_BEGIN:
+        return SAME(begin.partition) && SAME_HISTORY(begin) && SAME_PRUNING(begin);
+    case GR_MSG_BEGUN:
+        return SAME_HISTORY(begun) && SAME_PRUNING(begun) && SAME_CLOCKS(begun.clock, 1) &&
+               SAME_LIST(begun.sum_list, begun.sum_count);
+    case GR_MSG_BRANCH:
+        return SAME(branch.branches);
+    case GR_MSG_LEAVES:
+        return SAME_LIST(leaves.sum_list, leaves.sum_count);
+    case GR_MSG_RANGE:
+        return SAME(range.cursor) && SAME(range.end) && SAME(range.limit) &&
+               SAME(range.with_values);
+    case GR_MSG_OFFER:
+        return SAME_BY(same_offer, offer);
+    case GR_MSG_OFFERED:
+        return SAME_BY(same_offer, offered.offer);
+    case GR_MSG_PART:
+        return SAME_BY(same_offer, part.offer) && SAME(part.number);
+    case GR_MSG_PARTED:
+        return SAME_BY(same_offer, parted.offer) && SAME(parted.number) &&
+               SAME_ITEMS(parted.page_digests, GR_PAGES);
+    case GR_MSG_JOIN:
+        return SAME(join.partition) && SAME_CLOCKS(join.clock, 1);
+    case GR_MSG_SEEN:
+        return SAME(seen.partition) && SAME_CLOCKS(seen.snapshot, 1) &&
+               SAME_CLOCKS(seen.present, 1);
+    default: // A type with fields needs a case.
+        return a->type == GR_MSG_JOINED || a->type == GR_MSG_END || a->type == GR_MSG_TRIM ||
+               a->type == GR_MSG_FLOOR || a->type == GR_MSG_UNLOCK;
+    }
+}
+
+static inline bool same_command_fields(const struct gr_message *a, const struct gr_message *b)
 {
     switch (a->type) {
     case GR_MSG_COMMAND:
         return same_command(a->command, b->command);
     case GR_MSG_RESULT:
         return same_result(a->result, b->result);
-    case GR_MSG_BALLOT:
-        return same_ballot(a->ballot, b->ballot);
-    case GR_MSG_VOTE:
-        return same_vote(a->vote, b->vote);
     case GR_MSG_ACKED:
+        return SAME(acked.ticket) && SAME(acked.acks) && SAME(acked.durable_acks);
     case GR_MSG_CLAIM:
+        return SAME(claim.ticket);
     case GR_MSG_BID:
-        return a->ticket == b->ticket;
-    case GR_MSG_SCAN:
-        return gr_bytes_equal(a->listing.bucket, b->listing.bucket) &&
-               gr_bytes_equal(a->listing.pattern, b->listing.pattern) &&
-               a->listing.summarizes == b->listing.summarizes;
-    case GR_MSG_PAGE:
-        return a->skipped.keys == b->skipped.keys && a->skipped.unmatched == b->skipped.unmatched;
+        return SAME(bid.ticket) && SAME_LIST(bid.avoided_list, bid.avoided_count);
     case GR_MSG_CLAIMED:
-        return a->idle_ms == b->idle_ms;
+        return SAME(claimed.is_idle) && SAME(claimed.idle_ms);
+    case GR_MSG_BALLOT:
+        return SAME(ballot.partition) && same_ballot(a->ballot.request, b->ballot.request);
+    case GR_MSG_VOTE:
+        return SAME(vote.partition) && same_vote(a->vote.reply, b->vote.reply);
+    case GR_MSG_PING:
+        return SAME(ping.draining);
+    case GR_MSG_PONG:
+        return SAME(pong.confirms_draining);
     case GR_MSG_CHECK:
+        return SAME(check.is_demoted) && SAME(check.is_overdue) &&
+               SAME_LIST(check.late_list, check.late_count);
     case GR_MSG_CHECKED:
-        return a->check.store_us == b->check.store_us &&
-               a->check.is_demoted == b->check.is_demoted &&
-               a->check.is_overdue == b->check.is_overdue;
-    case GR_MSG_MATCH:
-        for (uint32_t i = 0; i < GR_MIN(a->hash_count, b->hash_count); i++)
-            if (!same_key(&a->key_list[i], &b->key_list[i]))
-                return false;
-        return true;
-    case GR_MSG_READ:
-        return same_scope(&a->scope, &b->scope);
-    case GR_MSG_POLL:
-        return a->ring == b->ring;
-    case GR_MSG_STATE:
-        return a->recency.ring == b->recency.ring && a->recency.known == b->recency.known &&
-               a->recency.lag.ns == b->recency.lag.ns;
+        return SAME(checked.store_us);
     default:
-        return same_draw(&a->draw, &b->draw);
+        return same_repair_fields(a, b);
+    }
+}
+
+static inline bool same_fields(const struct gr_message *a, const struct gr_message *b)
+{
+    switch (a->type) {
+    case GR_MSG_DELTA:
+        return SAME_BY(same_delta, delta);
+    case GR_MSG_ACK:
+        return SAME(ack.durable) && SAME_BY(same_record, ack.report);
+    case GR_MSG_DRAW:
+        return SAME_BY(same_draw, draw);
+    case GR_MSG_DRAWN:
+        return SAME_BY(same_drawn, drawn);
+    case GR_MSG_READ:
+        return SAME_BY(same_scope, read.scope) && SAME(read.owed_to) && SAME(read.without_values) &&
+               SAME(read.bounded);
+    case GR_MSG_STATE:
+        return SAME_BY(same_key_state, state);
+    case GR_MSG_REPAIR:
+        return SAME_BY(same_record, repair.record);
+    case GR_MSG_VERIFY:
+        return SAME(verify.member);
+    case GR_MSG_MATCH:
+        return SAME_BY(same_match, match);
+    case GR_MSG_MATCHED:
+        return SAME(matched.bits);
+    case GR_MSG_SCAN:
+        return SAME_BY(same_scan, scan);
+    case GR_MSG_PAGE:
+        return SAME_BY(same_page, page.keys) && SAME(page.has_skipped) && SAME(page.skipped.keys) &&
+               SAME(page.skipped.unmatched) && SAME(page.unverified);
+    case GR_MSG_DUMP:
+        return SAME(dump.partition) && SAME(dump.cursor);
+    case GR_MSG_DUMPED:
+        return SAME_BY(same_page, dumped);
+    case GR_MSG_COUNT:
+        return SAME_PARTITIONS(count);
+    case GR_MSG_COUNTED:
+        return SAME(counted.keys) && SAME(counted.mixture);
+    case GR_MSG_BOOKS:
+        return SAME(books.of_hints);
+    case GR_MSG_BOOKED:
+        return SAME(booked.of_hints) && SAME_PARTITIONS(booked) &&
+               SAME_CLOCKS(booked.clock_list, a->booked.partition_count);
+    case GR_MSG_FLOOR_IF:
+        return SAME(floor_if.patterns);
+    default:
+        return same_command_fields(a, b);
     }
 }
 
 static inline bool same_message(const struct gr_message *a, const struct gr_message *b)
 {
-    bool same = a->type == b->type && a->id == b->id && a->run == b->run && a->to == b->to &&
-                a->sequence == b->sequence && a->hybrid == b->hybrid &&
-                a->deadline_ms == b->deadline_ms && a->status == b->status && a->acks == b->acks &&
-                a->durable_acks == b->durable_acks && a->owed_to == b->owed_to &&
-                a->draining == b->draining && a->degraded == b->degraded &&
-                a->durable == b->durable && a->bare == b->bare && a->bounded == b->bounded &&
-                a->marked == b->marked && same_key(&a->key, &b->key) && same_union(a, b) &&
-                same_record(&a->record, &b->record) && gr_dot_equal(&a->dot, &b->dot) &&
-                gr_context_equal(&a->context, &b->context) && a->above == b->above &&
-                a->partition == b->partition && a->cursor == b->cursor && a->limit == b->limit &&
-                a->entry_count == b->entry_count && a->partition_count == b->partition_count &&
-                a->count == b->count;
-    same = same && a->asked_by == b->asked_by && a->relay_count == b->relay_count;
-    for (uint32_t i = 0; same && i < a->relay_count; i++)
-        same = a->relay_list[i] == b->relay_list[i];
-    for (uint32_t i = 0; same && i < a->entry_count; i++)
-        same = same_key(&a->entry[i].key, &b->entry[i].key) &&
-               same_record(&a->entry[i].record, &b->entry[i].record);
-    for (uint32_t i = 0; same && i < a->partition_count; i++)
-        same = a->partition_list[i] == b->partition_list[i];
-    same = same && a->floors.count == b->floors.count;
+    bool same = SAME(type) && SAME(id) && SAME(run) && SAME(to) && SAME(sequence) && SAME(hybrid) &&
+                SAME(deadline_ms) && SAME(status) && SAME_BY(same_key, key) && SAME(floors.count);
     for (uint32_t i = 0; same && i < a->floors.count; i++) {
         const struct gr_floor *x = &a->floors.floor[i], *y = &b->floors.floor[i];
         same = x->partition == y->partition && gr_bytes_equal(x->bucket, y->bucket) &&
                gr_clock_equal(&x->below, &y->below);
     }
-    return same && same_entropy(a, b);
+    return same && same_fields(a, b);
 }
 
 #endif

@@ -338,12 +338,12 @@ static void test_does_not_fit(void **state)
     for (uint32_t i = 0; i < count; i++)
         dot[i] = (struct gr_dot){{1, 1}, 2 + 2 * (uint64_t)i};
     m.type = GR_MSG_STATE;
-    m.record.context = (struct gr_context){.cloud = dot, .cloud_count = count};
+    m.state.record.context = (struct gr_context){.cloud = dot, .cloud_count = count};
     gr_frame_encode(&out, GR_FRAME_VERSION, &m);
     assert_true(out.bad);
     assert_int_equal(out.size, 0);
     out.bad = false;
-    m.record.context.cloud_count = count - 1; // and one actor
+    m.state.record.context.cloud_count = count - 1; // and one actor
     gr_frame_encode(&out, GR_FRAME_VERSION, &m);
     assert_false(out.bad);
     struct gr_bytes body;
@@ -352,7 +352,7 @@ static void test_does_not_fit(void **state)
     assert_int_equal(
         gr_frame_split(gr_writer_bytes(&out), GR_FRAME_BYTES_MAX, &body, &consumed), GR_OK);
     assert_int_equal(gr_frame_decode(body, GR_FRAME_VERSION, &arena, &back), GR_OK);
-    assert_int_equal(back.record.context.cloud_count, count - 1);
+    assert_int_equal(back.state.record.context.cloud_count, count - 1);
     gr_arena_deinit(&arena);
     gr_writer_deinit(&out);
 }
@@ -374,8 +374,7 @@ static void test_known_bytes(void **state)
         .origin = {.time = 5, .id = {6, 7}},
         .value = gr_bytes_text("v"),
     };
-    struct gr_message m = {
-        .type = GR_MSG_DELTA,
+    struct gr_message m = {.type = GR_MSG_DELTA,
         .id = 300,
         .run = 0x0102030405060708,
         .to = 0x1112131415161718,
@@ -383,12 +382,11 @@ static void test_known_bytes(void **state)
         .hybrid = 9,
         .deadline_ms = 10,
         .key = gr_key_make(gr_bytes_text("b"), gr_bytes_text("k")),
-        .dot = own,
-        .durable = true,
-        .record = {.sibling = &sibling,
-            .count = 1,
-            .context = {.vv = &seen, .vv_count = 1, .cloud = NULL, .cloud_count = 0}},
-    };
+        .delta = {.dot = own,
+            .must_sync = true,
+            .record = {.sibling = &sibling,
+                .count = 1,
+                .context = {.vv = &seen, .vv_count = 1, .cloud = NULL, .cloud_count = 0}}}};
     struct gr_writer out;
     gr_writer_init(&out, GR_FRAME_BYTES_MAX);
     gr_frame_encode(&out, 8, &m);
@@ -480,35 +478,40 @@ static void test_known_commands(void **state)
         "000004"
         "01000000000000000200000000000000" // actor
         "0304000000");                     // member, horizon, an empty record
-    m = (struct gr_message){.type = GR_MSG_ACKED, .ticket = 9, .acks = 3, .durable_acks = 2};
+    m = (struct gr_message){
+        .type = GR_MSG_ACKED, .acked = {.ticket = 9, .acks = 3, .durable_acks = 2}};
     check_fields(&m, 12, "090302");
-    check_fields(&(struct gr_message){.type = GR_MSG_PING, .draining = true}, 32, "01");
+    check_fields(&(struct gr_message){.type = GR_MSG_PING, .ping.draining = true}, 32, "01");
     check_fields(&(struct gr_message){.type = GR_MSG_PONG}, 33, "00");
     check_fields(&(struct gr_message){.type = GR_MSG_UNLOCK}, 34, "");
     struct gr_key key = gr_key_make(gr_bytes_text("b"), gr_bytes_text("k"));
-    m = (struct gr_message){
-        .type = GR_MSG_MATCH, .key_list = &key, .hash_list = &(uint64_t){5}, .hash_count = 1};
+    m = (struct gr_message){.type = GR_MSG_MATCH,
+        .match = {.key_list = &key, .fingerprint_list = &(uint64_t){5}, .key_count = 1}};
     check_fields(&m, 35, "010162016b0500000000000000");
-    check_fields(&(struct gr_message){.type = GR_MSG_MATCHED, .hash = 6}, 36, "0600000000000000");
-    check_fields(&(struct gr_message){.type = GR_MSG_POLL, .ring = 1, .hash = 2}, 37,
+    check_fields(
+        &(struct gr_message){.type = GR_MSG_MATCHED, .matched.bits = 6}, 36, "0600000000000000");
+    check_fields(&(struct gr_message){.type = GR_MSG_POLL, .poll = {.ring = 1, .hash = 2}}, 37,
         "01000000000000000200000000000000");
-    check_fields(&(struct gr_message){.type = GR_MSG_POLLED, .bare = true}, 38, "01");
+    check_fields(&(struct gr_message){.type = GR_MSG_POLLED, .polled.is_equal = true}, 38, "01");
 }
 
 static void claims_and_checks_have_fixed_bytes(void **state)
 {
     (void)state;
     struct gr_key key = gr_key_make(gr_bytes_text("b"), gr_bytes_text("k"));
-    struct gr_message m = {.type = GR_MSG_CLAIM, .key = key, .ticket = 7};
+    struct gr_message m = {.type = GR_MSG_CLAIM, .key = key, .claim.ticket = 7};
     check_fields(&m, 44, "0162016b0700000000000000");
-    m = (struct gr_message){.type = GR_MSG_CLAIMED, .bare = true, .idle_ms = 300};
+    m = (struct gr_message){.type = GR_MSG_CLAIMED, .claimed = {.is_idle = true, .idle_ms = 300}};
     check_fields(&m, 45, "00012c010000");
-    m = (struct gr_message){
-        .type = GR_MSG_BID, .key = key, .ticket = 7, .hash_list = &(uint64_t){5}, .hash_count = 1};
+    m = (struct gr_message){.type = GR_MSG_BID,
+        .key = key,
+        .bid = {.ticket = 7, .avoided_list = &(uint64_t){5}, .avoided_count = 1}};
     check_fields(&m, 46, "0162016b0700000000000000010500000000000000");
-    check_fields(&(struct gr_message){.type = GR_MSG_CHECK, .check = {0, true, true}}, 47, "0200");
+    check_fields(&(struct gr_message){.type = GR_MSG_CHECK,
+                     .check = {.is_demoted = true, .is_overdue = true}},
+        47, "0200");
     check_fields(
-        &(struct gr_message){.type = GR_MSG_CHECKED, .check.store_us = 300}, 48, "2c010000");
+        &(struct gr_message){.type = GR_MSG_CHECKED, .checked.store_us = 300}, 48, "2c010000");
 }
 
 // What an exchange begins and ends with: clocks as rows of bases and distances, sums, a partition.
@@ -528,10 +531,7 @@ static void test_known_clocks(void **state)
         .sequence = 3,
         .hybrid = 4,
         .deadline_ms = 5,
-        .clock_list = &clock,
-        .clock_count = 1,
-        .sum_list = &sum,
-        .sum_count = 1};
+        .begun = {.clock = &clock, .sum_list = &sum, .sum_count = 1}};
     static const char clock_bytes[] = "0102"               // one clock, two rows
                                       "000100000000000000" // actor 0, told here
                                       "020000000000000003" // ... its run, base 3
@@ -553,7 +553,7 @@ static void test_known_clocks(void **state)
     assert_string_equal(text + 2 * (GR_FRAME_HEAD_BYTES + 2 + 1 + 8 + 8 + 1 + 8 + 1), want);
     gr_writer_clear(&out);
     m.type = GR_MSG_JOIN;
-    m.partition = 7;
+    m.join = (struct gr_msg_join){7, &clock};
     gr_frame_encode(&out, GR_FRAME_VERSION, &m);
     hex(gr_writer_bytes(&out), text);
     snprintf(want, sizeof want, "07%s", clock_bytes);

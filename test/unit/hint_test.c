@@ -177,9 +177,9 @@ static void emit(void *host, const struct gr_effect *effect)
     p->key = gr_key_copy(&world->arena, asks ? &effect->key : &m->key);
     if (sends) {
         p->ticket = m->id;
-        p->dot = m->dot;
+        p->dot = m->delta.dot;
         // Each write travels with a record that names it, and says of this node's past single dots.
-        assert_true(gr_context_covers(&m->record.context, &m->dot));
+        assert_true(gr_context_covers(&m->delta.record.context, &m->delta.dot));
     }
 }
 
@@ -264,15 +264,15 @@ static void answer_scan(struct world *world, const struct pending *p)
 
 static void answer_delta(struct world *world, const struct pending *p)
 {
-    struct gr_message ack = {.type = GR_MSG_ACK, .id = p->ticket, .durable = true};
+    struct gr_message ack = {.type = GR_MSG_ACK, .id = p->ticket, .ack.durable = true};
     if (!world->calm && chance(world, 150))
         return; // it got lost
     if (!world->calm && chance(world, 200))
         ack.status = chance(world, 500) ? GR_ERR_NO_SPACE : GR_ERR_CORRUPT;
     else if (!world->calm && chance(world, 100))
-        ack.durable = false;
+        ack.ack.durable = false;
     struct kept *kept = find(world, p->owner, &p->key, &p->dot);
-    if (kept != NULL && ack.status == GR_OK && ack.durable)
+    if (kept != NULL && ack.status == GR_OK && ack.ack.durable)
         kept->landed = true;
     say(world, p->peer, &ack);
 }
@@ -309,12 +309,12 @@ static void peer_asks(struct world *world)
     struct gr_message m = {.type = GR_MSG_DELTA,
         .id = world->counter,
         .key = world->key[below(world, KEYS)],
-        .dot = dot,
-        .record = {.sibling = &sibling, .count = below(world, 2)}};
-    m.record.context = gr_context_make(&world->arena, NULL, 0, &dot, 1);
+        .delta = {.dot = dot, .record = {.sibling = &sibling, .count = below(world, 2)}}};
+    m.delta.record.context = gr_context_make(&world->arena, NULL, 0, &dot, 1);
     // This ring never changes, so hints name owners. Golden scripts cover the others (hint-9).
     uint32_t partition = gr_ring_partition(&world->ring, m.key.slot);
-    m.owed_to = id_of(world, gr_ring_owners(&world->ring, partition)[below(world, world->ring.n)]);
+    m.delta.owed_to =
+        id_of(world, gr_ring_owners(&world->ring, partition)[below(world, world->ring.n)]);
     world->asked[m.id] = dot;
     say(world, peer, &m);
 }
@@ -324,7 +324,8 @@ static void peer_reads(struct world *world)
     uint16_t peer = (uint16_t)(SELF + 1 + below(world, MEMBERS - 1)) % MEMBERS;
     struct gr_message m = {.type = GR_MSG_READ, .id = 1, .key = world->key[below(world, KEYS)]};
     uint32_t partition = gr_ring_partition(&world->ring, m.key.slot);
-    m.owed_to = id_of(world, gr_ring_owners(&world->ring, partition)[below(world, world->ring.n)]);
+    m.read.owed_to =
+        id_of(world, gr_ring_owners(&world->ring, partition)[below(world, world->ring.n)]);
     if (world->up[peer])
         say(world, peer, &m);
 }

@@ -26,7 +26,7 @@ static bool count_and_delay_polls(int from, int to, const struct gr_message *mes
 {
     if (message->type != GR_MSG_POLL && message->type != GR_MSG_POLLED)
         return false;
-    replies_with_clocks += message->clock_count > 0;
+    replies_with_clocks += message->type == GR_MSG_POLLED && message->polled.partition_count > 0;
     traffic[from].bytes += size;
     traffic[to].bytes += size;
     traffic[from].frames++;

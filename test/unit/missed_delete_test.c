@@ -88,7 +88,7 @@ static int tables;
 static bool count_tables(int from, int to, const struct gr_message *message, size_t frame_bytes)
 {
     (void)from, (void)to, (void)frame_bytes;
-    tables += message->type == GR_MSG_PART && message->part == GR_PART_TABLE;
+    tables += message->type == GR_MSG_PART && message->part.number == GR_PART_TABLE;
     return false;
 }
 

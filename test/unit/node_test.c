@@ -6,116 +6,10 @@
 // are drawn small, so that full queues, evicted late calls and forgotten headers are the ordinary
 // case.
 #include "core/inside.h"
+#include "test/unit/node_repair_peer.h"
 #include "test/unit/node_world.h"
 
 // ---- answers ---------------------------------------------------------------------------------
-
-static struct gr_clock some_clock(struct world *world)
-{
-    struct gr_clock clock = {
-        .row = gr_arena_array(&world->arena, struct gr_clock_row, 1), .count = below(world, 2)};
-    clock.row[0] = (struct gr_clock_row){.actor = {100, 1}, .base = 1 + below(world, 60)};
-    return clock;
-}
-
-// This node's own sums, or something else.
-static const struct gr_sum *some_sums(
-    struct world *world, uint32_t partition, uint32_t branches, bool equal, uint32_t *ret_count)
-{
-    struct gr_sum *sum = gr_arena_array(&world->arena, struct gr_sum, GR_MERKLE_LEAVES_MAX);
-    const struct gr_sum *tree = gr_node_tree(world->node, partition);
-    uint32_t leaves = gr_merkle_leaves(&world->ring), width = leaves / GR_MERKLE_BRANCHES;
-    *ret_count = 0;
-    for (uint32_t i = 0; i < GR_MERKLE_BRANCHES; i++)
-        for (uint32_t k = 0; k < (branches != 0 ? width : 1); k++) {
-            uint32_t from = i * width + k, to = branches != 0 ? from + 1 : from + width;
-            if (branches != 0 && !(branches >> i & 1))
-                continue;
-            sum[*ret_count] = tree == NULL ? (struct gr_sum){0} : gr_merkle_sum(tree, from, to);
-            sum[(*ret_count)++].low += !equal && chance(world, 300);
-        }
-    return sum;
-}
-
-// What a replica says that has seen all that this node has: and holds what it holds, or more.
-static struct gr_record knowing(struct world *world, uint32_t partition, int key, bool shows)
-{
-    struct gr_record record = some_record(world, true);
-    struct gr_context fill = gr_clock_fill(&world->arena, gr_node_clock(world->node, partition));
-    fill = gr_context_join(&world->arena, &fill, &world->stored[key].context);
-    record.context = shows ? gr_context_join(&world->arena, &record.context, &fill) : fill;
-    record.count = shows ? record.count : 0;
-    return record;
-}
-
-static bool answer_entropy(struct world *world, struct pending *p, struct gr_message *m)
-{
-    struct gr_message answer = {.id = m->id, .status = m->status, .index = p->index};
-    static uint64_t hash[PARTITIONS];
-    static uint16_t list[PARTITIONS];
-    struct gr_entry *entry = gr_arena_array(&world->arena, struct gr_entry, KEYS);
-    struct gr_clock *clock = gr_arena_array(&world->arena, struct gr_clock, 1);
-    switch (p->message) {
-    case GR_MSG_PROBE:
-        answer.type = GR_MSG_PROBED;
-        for (uint32_t i = 0; i < PARTITIONS; i++)
-            if (gr_ring_position(&world->ring, i, 0) >= 0 &&
-                gr_ring_position(&world->ring, i, p->peer) >= 0) {
-                list[answer.hash_count] = (uint16_t)i;
-                hash[answer.hash_count++] = below(world, 9);
-            }
-        answer.hash_count *= !chance(world, 200);
-        answer.partition_count = answer.hash_count;
-        answer.partition_list = list;
-        answer.hash_list = hash;
-        break;
-    case GR_MSG_COVER:
-        answer.type = GR_MSG_COVERED;
-        for (uint16_t i = 0; i < PARTITIONS && chance(world, 800); i++)
-            list[answer.partition_count++] = i;
-        answer.partition_list = list;
-        break;
-    case GR_MSG_BEGIN:
-        answer.type = GR_MSG_BEGUN;
-        *clock = some_clock(world);
-        answer.clock_list = clock;
-        answer.clock_count = 1;
-        answer.sum_list = some_sums(world, p->partition, 0, chance(world, 300), &answer.sum_count);
-        break;
-    case GR_MSG_BRANCH:
-        answer.type = GR_MSG_LEAVES;
-        answer.sum_list = some_sums(world, p->partition, p->branches, false, &answer.sum_count);
-        break;
-    case GR_MSG_RANGE:
-        answer.type = GR_MSG_PAGE;
-        answer.cursor = p->cursor_end;
-        answer.entry = entry;
-        answer.entry_count = some_page(world, p, false, entry);
-        break;
-    case GR_MSG_OFFER:
-        answer.type = GR_MSG_OFFERED;
-        answer.record = chance(world, 300) ? some_record(world, false)
-                                           : knowing(world, p->partition, p->key, true);
-        break;
-    case GR_MSG_CHECK:
-        answer.type = GR_MSG_CHECKED;
-        answer.check.store_us = chance(world, 500) ? 0 : (uint32_t)below(world, 1000000);
-        break;
-    case GR_MSG_BID:
-    case GR_MSG_CLAIM:
-        answer.type = GR_MSG_CLAIMED;
-        answer.idle_ms = (uint32_t)below(world, 1000);
-        answer.bare = chance(world, 500);
-        break;
-    case GR_MSG_JOIN:
-        answer.type = GR_MSG_JOINED;
-        break;
-    default:
-        return false;
-    }
-    *m = answer;
-    return true;
-}
 
 static const struct gr_result *some_result(struct world *world, enum gr_err err)
 {
@@ -134,8 +28,20 @@ static void report_share(struct world *world, uint16_t peer, uint64_t call)
         .share = true,
         .value = gr_share_write(&world->arena, &(struct gr_share){.sum = GR_NUMBER_ONE})};
     struct gr_message report = {
-        .type = GR_MSG_STATE, .id = call, .record = {.sibling = &share, .count = 1}};
+        .type = GR_MSG_STATE, .id = call, .state.record = {.sibling = &share, .count = 1}};
     say(world, peer, &report);
+}
+
+static struct gr_message answer_match(struct world *world, const struct pending *p)
+{
+    struct gr_message m = {.type = GR_MSG_MATCHED, .id = p->ticket, .matched.bits = UINT64_MAX};
+    if (!world->calm && chance(world, 300)) { // its first key does not match
+        m.matched.bits--;
+        say(world, p->peer, &m);
+        m = (struct gr_message){
+            .type = GR_MSG_STATE, .id = p->ticket + 1, .state.record = some_record(world, false)};
+    }
+    return m;
 }
 
 static void answer_peer(struct world *world, struct pending *p)
@@ -149,17 +55,17 @@ static void answer_peer(struct world *world, struct pending *p)
     case GR_MSG_DRAW:
         m.type = GR_MSG_DRAWN;
         m.key = world->key[p->key];
-        m.dot = (struct gr_dot){{1000 + ++world->drawn, 1}, 1};
-        m.above = gr_hybrid_from((struct gr_wall){world->wall_ms + 100000 * below(world, 2)});
+        m.drawn.dot = (struct gr_dot){{1000 + ++world->drawn, 1}, 1};
+        m.drawn.above = gr_hybrid_from((struct gr_wall){world->wall_ms + 100000 * below(world, 2)});
         if (chance(world, 300))
-            m.context = some_record(world, true).context;
+            m.drawn.context = some_record(world, true).context;
         break;
     case GR_MSG_DRAWN: // the write for which it was asked
         m = (struct gr_message){.type = GR_MSG_DELTA, .id = 1, .key = world->key[p->key]};
-        m.dot = p->dot;
-        if (m.dot.counter == 0)
+        m.delta.dot = p->dot;
+        if (m.delta.dot.counter == 0)
             return;
-        m.record.context = gr_context_make(&world->arena, NULL, 0, &m.dot, 1);
+        m.delta.record.context = gr_context_make(&world->arena, NULL, 0, &m.delta.dot, 1);
         break;
     case GR_MSG_PING:
         m = (struct gr_message){.type = GR_MSG_PONG};
@@ -174,40 +80,34 @@ static void answer_peer(struct world *world, struct pending *p)
         if (!world->calm && chance(world, 20))
             report_share(world, p->peer, m.id);
         m.type = GR_MSG_ACK;
-        m.durable = world->calm || chance(world, 800);
+        m.ack.durable = world->calm || chance(world, 800);
         break;
     case GR_MSG_READ:
         m.type = GR_MSG_STATE;
-        m.record = some_record(world, false);
-        m.bounded = chance(world, 500);
-        m.recency = (struct gr_recency){
+        m.state.record = some_record(world, false);
+        m.state.has_recency = chance(world, 500);
+        m.state.recency = (struct gr_recency){
             .ring = gr_node_ring_digest(world->node), .known = chance(world, 800)};
         break;
     case GR_MSG_POLL:
-        m = (struct gr_message){.type = GR_MSG_POLLED, .id = p->ticket, .bare = true};
+        m = (struct gr_message){.type = GR_MSG_POLLED, .id = p->ticket, .polled.is_equal = true};
         break;
     case GR_MSG_MATCH:
-        m = (struct gr_message){.type = GR_MSG_MATCHED, .id = p->ticket, .hash = UINT64_MAX};
-        if (!world->calm && chance(world, 300)) { // its first key does not match
-            m.hash--;
-            say(world, p->peer, &m);
-            m = (struct gr_message){
-                .type = GR_MSG_STATE, .id = p->ticket + 1, .record = some_record(world, false)};
-        }
+        m = answer_match(world, p);
         break;
     case GR_MSG_SCAN:
         m.type = GR_MSG_PAGE;
-        m.cursor = (gr_cursor)gr_ring_first_slot(&world->ring, p->partition + 1) << 38;
+        m.page.keys.end = (gr_cursor)gr_ring_first_slot(&world->ring, p->partition + 1) << 38;
         break;
     case GR_MSG_COUNT:
         m.type = GR_MSG_COUNTED;
-        m.count = below(world, 9);
+        m.counted.keys = below(world, 9);
         break;
     default:
         return; // an answer, or a repair
     }
     struct kept *kept = find_hint(world, p->owner, p->key, &p->dot);
-    if (p->message == GR_MSG_DELTA && kept != NULL && m.status == GR_OK && m.durable)
+    if (p->message == GR_MSG_DELTA && kept != NULL && m.status == GR_OK && m.ack.durable)
         kept->acked = true;
     say(world, p->peer, &m);
 }
@@ -360,76 +260,55 @@ static void peer_asks(struct world *world)
         GR_MSG_READ, GR_MSG_REPAIR, GR_MSG_SCAN, GR_MSG_COUNT, GR_MSG_MATCH};
     struct gr_message m = {.type = type[below(world, GR_COUNT(type))],
         .id = 1 + below(world, 1000),
-        .key = world->key[below(world, KEYS)],
-        .bare = chance(world, 500),
-        .durable = chance(world, 200),
-        .limit = 3,
-        .partition = below(world, PARTITIONS)};
+        .key = world->key[below(world, KEYS)]};
     // Until that write comes there is a gap, and a deleted key leaves something.
     if (m.type == GR_MSG_DRAW && !chance(world, 50))
         m.type = GR_MSG_READ;
+    struct gr_msg_delta write = {.must_sync = chance(world, 200)};
     if (chance(world, 400))
-        m.record = some_record(world, true);
+        write.record = some_record(world, true);
     // 2, 1, 4, 3 ...: each second one closes the gap that the one before it left.
     uint64_t *counter = &world->counter[gr_ring_partition(&world->ring, m.key.slot)];
-    m.dot = (struct gr_dot){{101, 1}, (*counter ^ 1) + 1};
+    write.dot = (struct gr_dot){{101, 1}, (*counter ^ 1) + 1};
     bool stands_in = (m.type == GR_MSG_DELTA || m.type == GR_MSG_READ) && chance(world, 300);
     *counter += m.type == GR_MSG_DELTA && !stands_in;
     if (stands_in) {
-        m.owed_to = hint_target(world, &m.key);
-        m.dot = (struct gr_dot){{102, 1}, ++world->hint_counter};
+        write.owed_to = hint_target(world, &m.key);
+        write.dot = (struct gr_dot){{102, 1}, ++world->hint_counter};
     }
     uint64_t passed[] = {1 + below(world, MEMBERS + 1), 1 + below(world, MEMBERS)};
     if (m.type == GR_MSG_DELTA && !stands_in && chance(world, 300)) {
-        m.relay_list = passed;
-        m.relay_count = below(world, 3);
-        m.asked_by = m.relay_count > 0 ? 0 : below(world, MEMBERS + 2);
+        write.relay_list = passed;
+        write.relay_count = below(world, 3);
+        write.asked_by = write.relay_count > 0 ? 0 : below(world, MEMBERS + 2);
     }
-    struct gr_context own = gr_context_make(&world->arena, NULL, 0, &m.dot, 1);
-    m.record.context = gr_context_join(&world->arena, &m.record.context, &own);
-    if (m.type == GR_MSG_DELTA && (m.bare = !stands_in && chance(world, 100))) // a TTL update
-        m.record = gr_record_copy(&world->arena, &m.record, true);
+    struct gr_context own = gr_context_make(&world->arena, NULL, 0, &write.dot, 1);
+    write.record.context = gr_context_join(&world->arena, &write.record.context, &own);
+    write.without_values = m.type == GR_MSG_DELTA && !stands_in && chance(world, 100);
+    if (write.without_values) // a TTL update
+        write.record = gr_record_copy(&world->arena, &write.record, true);
     static const struct gr_record absent;
     struct gr_command command = some_command(world, m.key);
     if (command.kind != GR_COMMAND_COMMIT && chance(world, 500))
         command.replica = &absent;
+    static const uint64_t fingerprints[KEYS] = {1, 1, 1}; // of absent keys
+    static const uint16_t list[] = {1, 2};
     if (m.type == GR_MSG_COMMAND)
         m.command = &command;
-    static const uint64_t fingerprints[KEYS] = {1, 1, 1}; // of absent keys
-    if (m.type == GR_MSG_MATCH) {
-        m.key_list = world->key;
-        m.hash_list = fingerprints;
-        m.hash_count = 1 + below(world, KEYS);
-    }
-    uint16_t list[] = {1, 2};
-    m.partition_list = list;
-    m.partition_count = 2;
+    else if (m.type == GR_MSG_DELTA)
+        m.delta = write;
+    else if (m.type == GR_MSG_REPAIR)
+        m.repair.record = write.record;
+    else if (m.type == GR_MSG_READ)
+        m.read =
+            (struct gr_msg_read){.owed_to = write.owed_to, .without_values = chance(world, 500)};
+    else if (m.type == GR_MSG_SCAN)
+        m.scan = (struct gr_msg_scan){.partition = below(world, PARTITIONS), .limit = 3};
+    else if (m.type == GR_MSG_COUNT)
+        m.count = (struct gr_msg_count){list, GR_COUNT(list)};
+    else if (m.type == GR_MSG_MATCH)
+        m.match = (struct gr_msg_match){world->key, fingerprints, 1 + below(world, KEYS)};
     say(world, (uint16_t)(1 + below(world, MEMBERS - 1)), &m);
-}
-
-// An exchange that a peer began: its messages in any order.
-static void peer_exchanges(struct world *world)
-{
-    static const enum gr_message_type type[] = {GR_MSG_PROBE, GR_MSG_COVER, GR_MSG_BEGIN,
-        GR_MSG_BRANCH, GR_MSG_RANGE, GR_MSG_RANGE, GR_MSG_OFFER, GR_MSG_OFFER, GR_MSG_JOIN};
-    int k = (int)below(world, KEYS);
-    uint16_t list[] = {(uint16_t)below(world, PARTITIONS)};
-    struct gr_clock clock = some_clock(world);
-    struct gr_message m = {.type = type[below(world, GR_COUNT(type))],
-        .id = 7,
-        .partition = gr_ring_partition(&world->ring, world->key[k].slot),
-        .partition_list = list,
-        .partition_count = 1,
-        .clock_list = &clock,
-        .clock_count = 1,
-        .branches = below(world, 1 << GR_MERKLE_BRANCHES),
-        .limit = 1 + below(world, 2000),
-        .key = world->key[k],
-        .hash = below(world, 9)};
-    m.cursor = gr_merkle_first(&world->ring, m.partition, below(world, 2) * 100);
-    m.cursor_end = gr_merkle_first(&world->ring, m.partition, 200);
-    m.record = knowing(world, m.partition, k, chance(world, 500));
-    say(world, (uint16_t)(1 + below(world, 2)), &m);
 }
 
 static void pass_time(struct world *world, int64_t us)

@@ -35,7 +35,7 @@ struct pending {
     struct gr_dot dot; // of a delta
     bool one_key;      // a scan of hints: of this key alone
     uint64_t kept;     // hints kept when it was asked for
-    uint32_t partition, index, branches, asked;
+    uint32_t partition, index, branches;
     gr_cursor cursor, cursor_end;
     uint64_t number; // written when it was asked
     struct gr_entry entry[KEYS];
@@ -54,7 +54,10 @@ struct kept {
     struct gr_arena arena;
 };
 
+enum { EXCHANGE_IDS = 4096 };
+
 struct world {
+    uint32_t exchange_partition[EXCHANGE_IDS]; // by the id of the exchange
     struct gr_random random;
     struct gr_ring ring;
     struct gr_node *node;
@@ -153,6 +156,29 @@ static inline void on_write(struct world *world, const struct gr_store_write *wr
     world->stored[k] = copy;
 }
 
+// Keeps the fields that the answer to a message depends on.
+static void note_fields(struct world *world, struct pending *p, const struct gr_message *m)
+{
+    if (m->type == GR_MSG_DELTA)
+        p->dot = m->delta.dot;
+    if (m->type == GR_MSG_DRAWN)
+        p->dot = m->drawn.dot;
+    if (m->type == GR_MSG_SCAN)
+        p->partition = m->scan.partition;
+    if (m->type == GR_MSG_BEGIN)
+        p->partition = world->exchange_partition[m->id % EXCHANGE_IDS] = m->begin.partition;
+    if (m->type == GR_MSG_BRANCH || m->type == GR_MSG_RANGE || m->type == GR_MSG_OFFER)
+        p->partition = world->exchange_partition[m->id % EXCHANGE_IDS];
+    if (m->type == GR_MSG_BRANCH)
+        p->branches = m->branch.branches;
+    if (m->type == GR_MSG_OFFER)
+        p->index = m->offer.index;
+    if (m->type == GR_MSG_RANGE) {
+        p->cursor = m->range.cursor;
+        p->cursor_end = m->range.end;
+    }
+}
+
 static inline void emit(void *host, const struct gr_effect *effect)
 {
     struct world *world = host;
@@ -193,7 +219,6 @@ static inline void emit(void *host, const struct gr_effect *effect)
         p->one_key = effect->key.key.size > 0;
         p->key = find_key(world, &effect->key);
     } else if (effect->type == GR_EFFECT_SEND) {
-        p->dot = effect->message->dot;
         assert_true(effect->message->run == RUN);
         assert_true(effect->message->to == 1000u + effect->peer);
         p->ticket = effect->message->id;
@@ -201,12 +226,7 @@ static inline void emit(void *host, const struct gr_effect *effect)
         p->peer = effect->peer;
         p->owner = world->ring.member[effect->peer].id;
         p->key = find_key(world, &effect->message->key);
-        p->partition = effect->message->partition;
-        p->index = effect->message->index;
-        p->branches = effect->message->branches;
-        p->asked = effect->message->partition_count;
-        p->cursor = effect->message->cursor;
-        p->cursor_end = effect->message->cursor_end;
+        note_fields(world, p, effect->message);
     }
 }
 

@@ -50,7 +50,9 @@ static void emit(void *host, const struct gr_effect *effect)
     assert_true(world.asked_count < PENDING_MAX);
     uint32_t at = world.asked_count++;
     world.asked[at].type = effect->type;
-    world.asked[at].partition = scan ? effect->partition : effect->message->partition;
+    world.asked[at].partition = effect->partition;
+    if (!scan && effect->message->type == GR_MSG_BEGIN)
+        world.asked[at].partition = effect->message->begin.partition;
     world.asked[at].id = scan ? effect->ticket : effect->message->id;
     world.asked[at].cursor_end = effect->cursor_end;
     if (scan) {
@@ -205,10 +207,7 @@ static void cover(uint16_t peer, uint32_t partition, uint64_t count)
     uint16_t list = (uint16_t)partition;
     say(peer, (struct gr_message){.type = GR_MSG_COVER,
                   .id = 70,
-                  .partition_list = &list,
-                  .partition_count = 1,
-                  .clock_list = &clock,
-                  .clock_count = 1});
+                  .cover = {.partition_list = &list, .partition_count = 1, .clock_list = &clock}});
 }
 
 // A peer's exchange: it begins, offers one key of three bytes, and joins a clock of `count` writes.
@@ -216,21 +215,19 @@ static void be_given(uint16_t peer, uint32_t partition, uint64_t count)
 {
     struct gr_clock_row row;
     struct gr_clock clock = clock_of(&row, count);
-    say(peer, (struct gr_message){.type = GR_MSG_BEGIN, .id = 71, .partition = partition});
+    say(peer, (struct gr_message){.type = GR_MSG_BEGIN, .id = 71, .begin.partition = partition});
     struct gr_key key = gr_key_make(gr_bytes_text("b"), gr_bytes_text("foo"));
     if (gr_ring_partition(&world.ring, key.slot) == partition) {
         struct gr_dot dot = {{99, 1}, 1};
         struct gr_sibling sibling = {.dot = dot, .value = gr_bytes_text("seven b")};
         struct gr_record record = {
             .sibling = &sibling, .count = 1, .context = {.vv = &dot, .vv_count = 1}};
-        say(peer,
-            (struct gr_message){.type = GR_MSG_OFFER, .id = 71, .key = key, .record = record});
+        say(peer, (struct gr_message){
+                      .type = GR_MSG_OFFER, .id = 71, .key = key, .offer.record = record});
     }
-    say(peer, (struct gr_message){.type = GR_MSG_JOIN,
-                  .id = 71,
-                  .partition = partition,
-                  .clock_list = &clock,
-                  .clock_count = 1});
+    say(peer,
+        (struct gr_message){
+            .type = GR_MSG_JOIN, .id = 71, .join = {.partition = partition, .clock = &clock}});
 }
 
 // Answers a BEGIN: the peer has the same tree and clock, or refuses.
@@ -238,13 +235,11 @@ static void answer_begin(uint32_t at, enum gr_err status)
 {
     struct gr_sum none[GR_MERKLE_BRANCHES] = {0};
     const struct gr_clock *clock = gr_node_clock(world.node, world.asked[at].partition);
-    say(world.asked[at].peer, (struct gr_message){.type = GR_MSG_BEGUN,
-                                  .id = world.asked[at].id,
-                                  .status = status,
-                                  .clock_list = clock,
-                                  .clock_count = 1,
-                                  .sum_list = none,
-                                  .sum_count = GR_MERKLE_BRANCHES});
+    say(world.asked[at].peer,
+        (struct gr_message){.type = GR_MSG_BEGUN,
+            .id = world.asked[at].id,
+            .status = status,
+            .begun = {.clock = clock, .sum_list = none, .sum_count = GR_MERKLE_BRANCHES}});
 }
 
 // Answers what the node begins for so long, and how.
@@ -277,10 +272,9 @@ static uint16_t answer_probe(bool equal)
             list[p] = p;
         say(world.asked[at].peer, (struct gr_message){.type = GR_MSG_PROBED,
                                       .id = world.asked[at].id,
-                                      .partition_list = list,
-                                      .partition_count = equal ? 0 : PARTITIONS,
-                                      .hash_list = hash,
-                                      .hash_count = equal ? 0 : PARTITIONS});
+                                      .probed = {.partition_list = list,
+                                          .partition_count = equal ? 0 : PARTITIONS,
+                                          .hash_list = hash}});
         return world.asked[at].peer;
     }
     fail();
@@ -371,8 +365,7 @@ static void test_peer_behind(void **state)
     assert_int_equal(world.asked[at].peer, peer);
     say(peer, (struct gr_message){.type = GR_MSG_COVERED,
                   .id = world.asked[at].id,
-                  .partition_list = &behind,
-                  .partition_count = 1});
+                  .covered = {.partition_list = &behind, .partition_count = 1}});
     struct gr_repair_peer view = look_at_peer(peer);
     assert_int_equal(view.there, 1);
     assert_int_equal(view.whole, 1); // of the others nobody said what is lacking here

@@ -73,7 +73,7 @@ static void waits_for_the_disks(void)
 static bool delay_proposals(int from, int to, const struct gr_message *message, size_t bytes)
 {
     (void)from, (void)to, (void)bytes;
-    return message->type == GR_MSG_BALLOT && message->ballot->kind == GR_BALLOT_PROPOSE;
+    return message->type == GR_MSG_BALLOT && message->ballot.request->kind == GR_BALLOT_PROPOSE;
 }
 
 // term-1, term-2. Only A has accepted the increment.
@@ -356,7 +356,7 @@ static bool was_joint;
 static bool note_joint(int from, int to, const struct gr_message *message, size_t bytes)
 {
     was_joint |=
-        delay_proposals(from, to, message, bytes) && message->ballot->state->next.count > 0;
+        delay_proposals(from, to, message, bytes) && message->ballot.request->state->next.count > 0;
     return false;
 }
 
@@ -499,8 +499,9 @@ static bool has_proposed;
 static bool delay_restart(int from, int to, const struct gr_message *message, size_t size)
 {
     (void)from, (void)to, (void)size;
-    bool proposes = message->type == GR_MSG_BALLOT && message->ballot->kind == GR_BALLOT_PROPOSE &&
-                    message->partition == partition_of("k");
+    bool proposes = message->type == GR_MSG_BALLOT &&
+                    message->ballot.request->kind == GR_BALLOT_PROPOSE &&
+                    message->ballot.partition == partition_of("k");
     has_proposed |= proposes;
     return proposes;
 }
@@ -547,8 +548,9 @@ static int candidate;
 static bool delay_prepare(int from, int to, const struct gr_message *message, size_t size)
 {
     (void)to, (void)size;
-    bool prepares = message->type == GR_MSG_BALLOT && message->ballot->kind == GR_BALLOT_PREPARE &&
-                    message->partition == partition_of("k");
+    bool prepares = message->type == GR_MSG_BALLOT &&
+                    message->ballot.request->kind == GR_BALLOT_PREPARE &&
+                    message->ballot.partition == partition_of("k");
     candidate = prepares && candidate < 0 ? from : candidate;
     return prepares;
 }

@@ -124,8 +124,9 @@ static uint32_t first_proposal;
 static bool note_first_proposal(int from, int to, const struct gr_message *message, size_t bytes)
 {
     (void)from, (void)to, (void)bytes;
-    if (message->type == GR_MSG_BALLOT && message->ballot->state != NULL && first_proposal == 0)
-        first_proposal = message->ballot->state->pending_count;
+    if (message->type == GR_MSG_BALLOT && message->ballot.request->state != NULL &&
+        first_proposal == 0)
+        first_proposal = message->ballot.request->state->pending_count;
     return false;
 }
 

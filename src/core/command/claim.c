@@ -123,10 +123,11 @@ static void send_claims(struct gr_node *node, const struct gr_task *task)
         bool bids = !task->command.insists;
         struct gr_message message = {.type = bids ? GR_MSG_BID : GR_MSG_CLAIM,
             .id = task->call.id,
-            .key = task->command.request.key,
-            .ticket = claim->ticket,
-            .hash_list = avoided,
-            .hash_count = bids ? count : 0};
+            .key = task->command.request.key};
+        if (bids)
+            message.bid = (struct gr_msg_bid){claim->ticket, avoided, count};
+        else
+            message.claim.ticket = claim->ticket;
         if (gr_health_is_awaited(node, rival) && gr_node_send(node, rival, &message))
             gr_reach_suspect(node, rival);
     }
@@ -162,10 +163,10 @@ enum gr_claim_verdict gr_claim_on_answer(
         prefer(node, task->coordination, peer);
         return GR_CLAIM_DECLINED;
     }
-    claim->is_contested |= !message->bare;
+    claim->is_contested |= !message->claimed.is_idle;
     if (message->status == GR_OK) {
         claim->idle_since.ns =
-            GR_MAX(claim->idle_since.ns, node->now.ns - gr_span_ms(message->idle_ms).ns);
+            GR_MAX(claim->idle_since.ns, node->now.ns - gr_span_ms(message->claimed.idle_ms).ns);
         claim->awaited[at] = claim->awaited[--claim->count];
         return is_granted(node, task) ? GR_CLAIM_GRANTED : GR_CLAIM_WAITS;
     }
@@ -225,22 +226,24 @@ static void supersede(const struct gr_coordination *own, const struct gr_key *ke
     }
 }
 
-static bool avoids(const struct gr_node *node, const struct gr_message *bid, uint16_t member)
+static bool avoids(const struct gr_node *node, const struct gr_msg_bid *bid, uint16_t member)
 {
-    for (uint32_t i = 0; i < bid->hash_count; i++)
-        if (bid->hash_list[i] == node->ring->member[member].id)
+    for (uint32_t i = 0; i < bid->avoided_count; i++)
+        if (bid->avoided_list[i] == node->ring->member[member].id)
             return true;
     return false;
 }
 
 // claim-9.
-static bool is_faster(const struct gr_node *node, uint16_t peer, const struct gr_message *bid)
+static bool is_faster(const struct gr_node *node, uint16_t peer, const struct gr_message *message)
 {
+    const struct gr_msg_bid *bid = &message->bid;
     uint16_t self = node->config.self;
     if (!gr_health_is_demoted(node, peer) || gr_health_is_demoted(node, self) ||
         avoids(node, bid, self))
         return false;
-    struct gr_preference list = gr_holder_list(node, gr_ring_partition(node->ring, bid->key.slot));
+    struct gr_preference list =
+        gr_holder_list(node, gr_ring_partition(node->ring, message->key.slot));
     for (uint8_t i = 0; i < list.n; i++) {
         uint16_t voter = list.voter[i];
         if (voter != peer && !gr_reach_is_reachable(node, voter) && !avoids(node, bid, voter) &&
@@ -251,18 +254,18 @@ static bool is_faster(const struct gr_node *node, uint16_t peer, const struct gr
 }
 
 // claim-8, claim-9.
-static bool declines(struct gr_node *node, uint16_t peer, const struct gr_message *bid)
+static bool declines(struct gr_node *node, uint16_t peer, const struct gr_message *message)
 {
-    bool is_better = is_faster(node, peer, bid);
-    for (uint32_t i = 0; i < bid->hash_count; i++) {
-        int avoided = gr_ring_find(node->ring, bid->hash_list[i]);
+    bool is_better = is_faster(node, peer, message);
+    for (uint32_t i = 0; i < message->bid.avoided_count; i++) {
+        int avoided = gr_ring_find(node->ring, message->bid.avoided_list[i]);
         if (avoided < 0 || avoided == node->config.self ||
             gr_health_rank(node, (uint16_t)avoided) > 0 || node->peer[avoided].draining)
             continue;
         gr_health_suspect(node, (uint16_t)avoided);
         is_better = true;
     }
-    return is_better && gr_may_coordinate(node, &bid->key);
+    return is_better && gr_may_coordinate(node, &message->key);
 }
 
 void gr_claim_on_message(struct gr_node *node, uint16_t peer, const struct gr_message *message)
@@ -277,6 +280,7 @@ void gr_claim_on_message(struct gr_node *node, uint16_t peer, const struct gr_me
                 .type = GR_MSG_CLAIMED, .id = message->id, .status = GR_ERR_UNREACHABLE});
         return;
     }
+    uint64_t ticket = message->type == GR_MSG_BID ? message->bid.ticket : message->claim.ticket;
     const struct gr_latch *latch = gr_latch_find(node, &message->key);
     bool is_taken = latch != NULL && latch->lock != NULL && latch->lock->exclusive;
     if (is_taken)
@@ -289,7 +293,7 @@ void gr_claim_on_message(struct gr_node *node, uint16_t peer, const struct gr_me
         if (task->state == CLAIMING)
             task->claim->is_contested = true;
         is_taken = is_taken || (gr_key_equal(&task->command.request.key, &message->key) &&
-                                   goes_first(node, task, peer, message->ticket));
+                                   goes_first(node, task, peer, ticket));
     }
     if (!is_taken)
         supersede(own, &message->key);
@@ -299,7 +303,7 @@ void gr_claim_on_message(struct gr_node *node, uint16_t peer, const struct gr_me
     struct gr_message answer = {.type = GR_MSG_CLAIMED,
         .id = message->id,
         .status = is_taken ? GR_ERR_KEY_LOCKED : GR_OK,
-        .bare = is_idle && !is_recent(node, own->ended),
-        .idle_ms = is_idle ? (uint32_t)GR_MIN(idle_ns / gr_span_ms(1).ns, UINT32_MAX) : 0};
+        .claimed = {.is_idle = is_idle && !is_recent(node, own->ended),
+            .idle_ms = is_idle ? (uint32_t)GR_MIN(idle_ns / gr_span_ms(1).ns, UINT32_MAX) : 0}};
     (void)gr_node_send(node, peer, &answer);
 }

@@ -131,9 +131,7 @@ void gr_execute_acked(
     }
     struct gr_message message = {.type = GR_MSG_ACKED,
         .id = asker->transaction,
-        .ticket = asker->ticket,
-        .acks = acks,
-        .durable_acks = durable};
+        .acked = {.ticket = asker->ticket, .acks = acks, .durable_acks = durable}};
     (void)gr_node_send(node, asker->peer, &message);
 }
 

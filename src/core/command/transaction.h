@@ -244,7 +244,7 @@ void gr_transaction_note_excess(struct gr_used_key *key, const struct gr_decisio
 // transaction_limits-4. The decision's change is added to the draft even if it does not fit.
 bool gr_transaction_defers_write(const struct gr_used_key *key, const struct gr_decision *decision);
 // transaction_limits-3. The error of a changed key that exceeds its size limit, or GR_OK.
-GR_MUST_USE enum gr_err gr_transaction_check_sizes(const struct gr_transaction *tx);
+[[nodiscard]] enum gr_err gr_transaction_check_sizes(const struct gr_transaction *tx);
 
 // ---- transaction_degraded.c --------------------------------------------------------------------
 

@@ -88,15 +88,12 @@ static void ask(struct gr_node *node, uint32_t partition)
     leave->clock = gr_clock_copy(&node->partition[partition].clock);
     uint16_t list = (uint16_t)partition;
     for (uint8_t i = 0; i < node->ring->n; i++) {
-        struct gr_message message = {
-            .type = GR_MSG_COVER,
+        struct gr_message message = {.type = GR_MSG_COVER,
             .id = leave->id,
-            .durable = true,
-            .partition_list = &list,
-            .partition_count = 1,
-            .clock_list = &leave->clock,
-            .clock_count = 1,
-        };
+            .cover = {.must_hold = true,
+                .partition_list = &list,
+                .partition_count = 1,
+                .clock_list = &leave->clock}};
         bool sent = gr_node_send(node, gr_ring_owners(node->ring, partition)[i], &message);
         gr_assert(sent); // leave-3: in one go
     }
@@ -169,7 +166,7 @@ bool gr_leave_on_covered(struct gr_node *node, uint16_t peer, const struct gr_me
     int position = gr_ring_position(node->ring, leave->partition, peer);
     if (position < 0)
         return true;
-    if (message->partition_count > 0) { // leave-5
+    if (message->covered.partition_count > 0) { // leave-5
         gr_probe(&node->probes, GR_PROBE_LEAVE_UNCOVERED);
         leave->wishes = true;
         leave->wish = peer;

@@ -138,13 +138,10 @@ static void probe(struct gr_node *node, struct gr_compare *round)
         rest(node, round);
         return;
     }
-    struct gr_message message = {
-        .type = GR_MSG_PROBE,
+    struct gr_message message = {.type = GR_MSG_PROBE,
         .id = round->id = gr_node_id(node),
-        .hash = gr_hash64(gr_bytes(hash, round->open * sizeof *hash), 0),
-        .view = node->horizon.view,
-        .done = node->horizon.done,
-    };
+        .probe = {.pruning = {.view = node->horizon.view, .done = node->horizon.done},
+            .hash = gr_hash64(gr_bytes(hash, round->open * sizeof *hash), 0)}};
     (void)gr_node_send(node, round->peer, &message);
     wait(node, round, GR_COMPARE_PROBE, node->config.write_timeout);
 }
@@ -168,16 +165,12 @@ static void cover(struct gr_node *node, struct gr_compare *round)
         gr_schedule_at(node, node->now);
         return;
     }
-    struct gr_message message = {
-        .type = GR_MSG_COVER,
+    struct gr_message message = {.type = GR_MSG_COVER,
         .id = round->id,
-        .partition_list = round->partition + round->at,
-        .partition_count = round->asked,
-        .clock_list = round->clock + round->at,
-        .clock_count = round->asked,
-        .view = round->view,
-        .done = round->done,
-    };
+        .cover = {.pruning = {.view = round->view, .done = round->done},
+            .partition_list = round->partition + round->at,
+            .partition_count = round->asked,
+            .clock_list = round->clock + round->at}};
     (void)gr_node_send(node, round->peer, &message);
     wait(node, round, GR_COMPARE_COVER, node->config.write_timeout);
 }
@@ -312,10 +305,10 @@ static size_t bytes_of(const struct gr_clock *clock)
 }
 
 static void equal(
-    struct gr_node *node, uint32_t partition, uint16_t peer, const struct gr_message *message)
+    struct gr_node *node, uint32_t partition, uint16_t peer, struct gr_pruning pruning)
 {
     gr_board_equal(node, partition, peer);
-    gr_horizon_met(node, partition, peer, message->view, message->done);
+    gr_horizon_met(node, partition, peer, pruning.view, pruning.done);
 }
 
 // Of the partitions shared here, those that the peer named with another hash move to the front.
@@ -326,13 +319,15 @@ static uint32_t take_hashes(struct gr_node *node, struct gr_compare *round,
     uint32_t kept = 0, at = 0;
     for (uint32_t i = 0; i < count; i++) {
         gr_assert(i == 0 || partition[i - 1] < partition[i]);
-        while (at < message->partition_count && message->partition_list[at] < partition[i])
+        while (at < message->probed.partition_count &&
+               message->probed.partition_list[at] < partition[i])
             at++;
-        if (at == message->partition_count || message->partition_list[at] != partition[i])
+        if (at == message->probed.partition_count ||
+            message->probed.partition_list[at] != partition[i])
             continue;
-        uint64_t theirs = message->hash_list[at];
+        uint64_t theirs = message->probed.hash_list[at];
         if (theirs == hash[i]) {
-            equal(node, partition[i], round->peer, message);
+            equal(node, partition[i], round->peer, message->probed.pruning);
             round->open--;
             continue;
         }
@@ -352,11 +347,11 @@ static void on_probed(
     uint32_t count = shared_hashes(node, round->peer, &hash, &partition);
     round->open = count;
     gr_flow_on_answer(node, round->peer, round->began);
-    if (message->hash_count == 0)
+    if (message->probed.partition_count == 0)
         gr_probe(&node->probes, GR_PROBE_PROBE_EQUAL);
-    for (uint32_t i = 0; i < count && message->hash_count == 0; i++)
-        equal(node, partition[i], round->peer, message);
-    if (message->hash_count == 0) {
+    for (uint32_t i = 0; i < count && message->probed.partition_count == 0; i++)
+        equal(node, partition[i], round->peer, message->probed.pruning);
+    if (message->probed.partition_count == 0) {
         round->open = 0;
         set_behind(node, round, 0);
         rest(node, round);
@@ -396,8 +391,8 @@ static void on_covered(
     gr_assert(round->at + round->asked <= round->count);
     for (uint32_t i = 0; i < round->asked; i++, round->at++) {
         bool behind = false;
-        for (uint32_t k = 0; k < message->partition_count && !behind; k++)
-            behind = message->partition_list[k] == round->partition[round->at];
+        for (uint32_t k = 0; k < message->covered.partition_count && !behind; k++)
+            behind = message->covered.partition_list[k] == round->partition[round->at];
         gr_board_there(node, round->partition[round->at], round->peer, !behind);
         // What is owed is asked of everyone who has not given it, whoever is behind.
         uint16_t partition = round->partition[round->at];
@@ -418,21 +413,17 @@ static void answer_probe(struct gr_node *node, uint16_t peer, const struct gr_me
     uint64_t *hash;
     uint16_t *partition;
     uint32_t count = shared_hashes(node, peer, &hash, &partition);
-    bool same = gr_hash64(gr_bytes(hash, count * sizeof *hash), 0) == message->hash;
-    uint64_t done = gr_horizon_shut(node, message->view, message->done);
+    bool same = gr_hash64(gr_bytes(hash, count * sizeof *hash), 0) == message->probe.hash;
+    uint64_t done = gr_horizon_shut(node, message->probe.pruning.view, message->probe.pruning.done);
     round_of(node, peer)->is_peer_outdated = false;
     for (uint32_t i = 0; i < count && same; i++)
-        equal(node, partition[i], peer, message);
-    struct gr_message probed = {
-        .type = GR_MSG_PROBED,
+        equal(node, partition[i], peer, message->probe.pruning);
+    struct gr_message probed = {.type = GR_MSG_PROBED,
         .id = message->id,
-        .partition_list = partition,
-        .partition_count = same ? 0 : count,
-        .hash_list = hash,
-        .hash_count = same ? 0 : count,
-        .view = node->horizon.view,
-        .done = done,
-    };
+        .probed = {.pruning = {.view = node->horizon.view, .done = done},
+            .partition_list = partition,
+            .partition_count = same ? 0 : count,
+            .hash_list = hash}};
     (void)gr_node_send(node, peer, &probed);
 }
 
@@ -452,8 +443,8 @@ static void on_stored(
     uint16_t partition = (uint16_t)op->index;
     struct gr_message covered = {.type = GR_MSG_COVERED,
         .id = op->peer_call,
-        .partition_list = &partition,
-        .partition_count = answers_for(node, partition) ? 0 : 1};
+        .covered = {
+            .partition_list = &partition, .partition_count = answers_for(node, partition) ? 0 : 1}};
     (void)gr_node_send(node, op->peer, &covered);
 }
 
@@ -462,7 +453,7 @@ static const struct gr_keyop_to to_peer = {.stored = on_stored};
 // What covers one partition is said once it is durable.
 static void answer_durably(struct gr_node *node, uint16_t peer, const struct gr_message *message)
 {
-    gr_assert(message->partition_count == 1);
+    gr_assert(message->cover.partition_count == 1);
     struct gr_keyop *op = gr_keyop_new(node, GR_KEYOP_COVERED, &(struct gr_key){.slot = 0}, 0);
     if (op == NULL)
         return; // it is asked again
@@ -470,7 +461,7 @@ static void answer_durably(struct gr_node *node, uint16_t peer, const struct gr_
     op->to = &to_peer;
     op->peer = peer;
     op->peer_call = message->id;
-    op->index = message->partition_list[0];
+    op->index = message->cover.partition_list[0];
     op->durable = true;
     op->write_number = node->writes;
     gr_keyop_wait(node, op);
@@ -478,39 +469,36 @@ static void answer_durably(struct gr_node *node, uint16_t peer, const struct gr_
 
 static void answer_cover(struct gr_node *node, uint16_t peer, const struct gr_message *message)
 {
-    uint16_t *behind = gr_arena_array(&node->scratch, uint16_t, message->partition_count);
+    const struct gr_msg_cover *cover = &message->cover;
+    uint16_t *behind = gr_arena_array(&node->scratch, uint16_t, cover->partition_count);
     uint32_t count = 0;
-    bool one = message->partition_count == 1; // for good only one at a time is answered
-    for (uint32_t i = 0; i < message->partition_count; i++) {
-        uint16_t p = message->partition_list[i];
-        bool covers = p < node->ring->partitions && i < message->clock_count &&
-                      gr_holder_ready(node, p) &&
-                      (!message->durable || (one && answers_for(node, p))) &&
-                      gr_clock_includes(&node->partition[p].clock, &message->clock_list[i]);
+    bool one = cover->partition_count == 1; // for good only one at a time is answered
+    for (uint32_t i = 0; i < cover->partition_count; i++) {
+        uint16_t p = cover->partition_list[i];
+        bool covers = p < node->ring->partitions && gr_holder_ready(node, p) &&
+                      (!cover->must_hold || (one && answers_for(node, p))) &&
+                      gr_clock_includes(&node->partition[p].clock, &cover->clock_list[i]);
         if (!covers)
             behind[count++] = p;
-        if (p >= node->ring->partitions || i >= message->clock_count || !gr_holder_has(node, p))
+        if (p >= node->ring->partitions || !gr_holder_has(node, p))
             continue;
         bool lacks =
-            !covers && !gr_clock_includes(&node->partition[p].clock, &message->clock_list[i]);
+            !covers && !gr_clock_includes(&node->partition[p].clock, &cover->clock_list[i]);
         if (lacks && gr_unverified(node, p))
             node->partition[p].is_behind = true;
         if (lacks || (gr_holder_ready(node, p) && !round_of(node, peer)->is_peer_outdated))
             gr_board_here(node, p, peer, covers,
-                gr_clock_hash(&message->clock_list[i]) + node->partition[p].floor_hash);
+                gr_clock_hash(&cover->clock_list[i]) + node->partition[p].floor_hash);
         if (covers)
-            gr_horizon_met(node, p, peer, message->view, message->done);
+            gr_horizon_met(node, p, peer, cover->pruning.view, cover->pruning.done);
     }
-    if (message->durable && one && count == 0) {
+    if (cover->must_hold && one && count == 0) {
         answer_durably(node, peer, message);
         return;
     }
-    struct gr_message covered = {
-        .type = GR_MSG_COVERED,
+    struct gr_message covered = {.type = GR_MSG_COVERED,
         .id = message->id,
-        .partition_list = behind,
-        .partition_count = count,
-    };
+        .covered = {.partition_list = behind, .partition_count = count}};
     (void)gr_node_send(node, peer, &covered);
 }
 

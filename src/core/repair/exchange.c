@@ -125,7 +125,6 @@ bool gr_exchange_tell(struct gr_node *node, struct gr_exchange *x, struct gr_mes
 {
     gr_assert(x->state != GR_EXCHANGE_IDLE);
     message->id = x->id;
-    message->partition = x->partition;
     if (gr_node_send(node, x->peer, message)) {
         gr_exchange_expect(node, x);
         return true;
@@ -166,11 +165,11 @@ void gr_exchange_start(
         return;
     }
     struct gr_message begin = {.type = GR_MSG_BEGIN,
-        .doubtful = node->partition[partition].doubtful,
-        .lacking = gr_damage_lacks(node, partition),
-        .passed = node->partition[partition].passed,
-        .view = node->horizon.view,
-        .done = node->horizon.done};
+        .begin = {.partition = x->partition,
+            .history = {.doubtful = node->partition[partition].doubtful,
+                .lacking = gr_damage_lacks(node, partition),
+                .passed = node->partition[partition].passed},
+            .pruning = {.view = node->horizon.view, .done = node->horizon.done}}};
     x->is_served = true;
     (void)gr_exchange_tell(node, x, &begin);
 }
@@ -236,8 +235,8 @@ static void join(struct gr_node *node, struct gr_exchange *x)
         gr_copy_forget(x);
         x->has_joined = true;
     }
-    struct gr_message message = {
-        .type = GR_MSG_JOIN, .clock_list = late ? now : &x->watch.clock, .clock_count = 1};
+    struct gr_message message = {.type = GR_MSG_JOIN,
+        .join = {.partition = x->partition, .clock = late ? now : &x->watch.clock}};
     (void)gr_exchange_tell(node, x, &message);
 }
 
@@ -297,6 +296,7 @@ static const struct gr_sum *tree_of(struct gr_exchange *x)
 static void on_begun(struct gr_node *node, struct gr_exchange *x, const struct gr_message *message)
 {
     gr_assert(x->state == GR_EXCHANGE_BEGIN);
+    const struct gr_msg_begun *begun = &message->begun;
     gr_flow_on_answer(node, x->peer, x->asked_at);
     if (message->status != GR_OK) {
         x->is_served = false;
@@ -306,21 +306,20 @@ static void on_begun(struct gr_node *node, struct gr_exchange *x, const struct g
         end(node, x, message->status);
         return;
     }
-    if (message->clock_count != 1 || message->sum_count != GR_MERKLE_BRANCHES ||
-        !goes_on(node, x)) {
+    if (begun->clock == NULL || begun->sum_count != GR_MERKLE_BRANCHES || !goes_on(node, x)) {
         end(node, x, trouble(node, x, GR_OK));
         return;
     }
     gr_watch_open(node, &x->watch, x->partition, x->id, &node->repair->trim_timer); // exchange-1
     gr_assert(x->theirs.count == 0);
-    x->theirs = gr_clock_copy(&message->clock_list[0]);
+    x->theirs = gr_clock_copy(begun->clock);
     if (node->repair->kept.count > 0 && node->repair->kept_of == x->partition)
         gr_clock_join(&x->theirs, &node->repair->kept);
-    (void)gr_horizon_shut(node, message->view, message->done);
-    x->past = gr_past_of(message, x->past.ownership);
-    x->copies = gr_source_is_wanted(node, x->partition) && !message->lacking &&
+    (void)gr_horizon_shut(node, begun->pruning.view, begun->pruning.done);
+    x->past = gr_past_of(begun->history, begun->pruning, x->past.ownership);
+    x->copies = gr_source_is_wanted(node, x->partition) && !begun->history.lacking &&
                 gr_holder_says(node, x->peer, x->partition) && gr_copy_pays(node, x);
-    node->partition[x->partition].doubtful |= message->doubtful;
+    node->partition[x->partition].doubtful |= begun->history.doubtful;
     if (!GR_RULE(node, EARLY_JOIN))
         gr_clock_join_learn(node, x->partition, &x->theirs, NULL);
     uint32_t width = gr_merkle_leaves(node->ring) / GR_MERKLE_BRANCHES;
@@ -329,7 +328,7 @@ static void on_begun(struct gr_node *node, struct gr_exchange *x, const struct g
     x->run_end = 0;
     for (uint32_t i = 0; i < GR_MERKLE_BRANCHES; i++)
         if (!gr_sum_equal(
-                message->sum_list[i], gr_merkle_sum(tree_of(x), i * width, (i + 1) * width)))
+                begun->sum_list[i], gr_merkle_sum(tree_of(x), i * width, (i + 1) * width)))
             x->branches |= 1u << i;
     if (x->branches == 0) {
         gr_probe(&node->probes, GR_PROBE_EXCHANGE_EQUAL);
@@ -344,7 +343,7 @@ static void on_begun(struct gr_node *node, struct gr_exchange *x, const struct g
     x->both = gr_clock_copy(&x->theirs);
     gr_clock_join(&x->both, &x->watch.clock);
     x->state = GR_EXCHANGE_LEAVES;
-    struct gr_message branch = {.type = GR_MSG_BRANCH, .branches = x->branches};
+    struct gr_message branch = {.type = GR_MSG_BRANCH, .branch.branches = x->branches};
     (void)gr_exchange_tell(node, x, &branch);
 }
 
@@ -355,13 +354,13 @@ static void on_leaves(struct gr_node *node, struct gr_exchange *x, const struct 
     uint32_t want = 0;
     for (uint32_t i = 0; i < GR_MERKLE_BRANCHES; i++)
         want += (x->branches >> i & 1) * width;
-    if (message->status != GR_OK || message->sum_count != want || !goes_on(node, x)) {
+    if (message->status != GR_OK || message->leaves.sum_count != want || !goes_on(node, x)) {
         end(node, x, trouble(node, x, message->status));
         return;
     }
     for (uint32_t leaf = 0; leaf < gr_merkle_leaves(node->ring); leaf++)
         if (x->branches >> (leaf / width) & 1)
-            x->differs[leaf] = !gr_sum_equal(message->sum_list[at++], tree_of(x)[leaf]);
+            x->differs[leaf] = !gr_sum_equal(message->leaves.sum_list[at++], tree_of(x)[leaf]);
     gr_assert(at == want);
     gr_exchange_next_run(node, x);
 }
@@ -494,13 +493,11 @@ static void compare_pages(struct gr_node *node, struct gr_exchange *x)
     gr_flow_prepay_page(node, x);
     x->asked_at = node->now;
     x->asked = true;
-    struct gr_message range = {
-        .type = GR_MSG_RANGE,
-        .cursor = x->there.end,
-        .cursor_end = end,
-        .limit = gr_repair_page_keys(node),
-        .whole = whole,
-    };
+    struct gr_message range = {.type = GR_MSG_RANGE,
+        .range = {.cursor = x->there.end,
+            .end = end,
+            .limit = gr_repair_page_keys(node),
+            .with_values = whole}};
     (void)gr_exchange_tell(node, x, &range);
 }
 
@@ -544,15 +541,16 @@ static void on_their_page(
     struct gr_node *node, struct gr_exchange *x, const struct gr_message *message)
 {
     gr_assert(x->state == GR_EXCHANGE_RANGE && x->range.link.in);
-    if (message->status != GR_OK || message->cursor <= x->there.end ||
-        message->cursor > x->range.end || !x->asked || !goes_on(node, x)) {
+    const struct gr_key_page *page = &message->page.keys;
+    if (message->status != GR_OK || page->end <= x->there.end || page->end > x->range.end ||
+        !x->asked || !goes_on(node, x)) {
         end(node, x, trouble(node, x, message->status));
         return;
     }
     x->asked = false;
     gr_flow_release(node, x, x->in_flight, x->asked_at);
-    gr_flow_pay_page(node, x, message);
-    keep_page(&x->there, message->entry, message->entry_count, message->cursor);
+    gr_flow_pay_page(node, x, page);
+    keep_page(&x->there, page->entry, page->entry_count, page->end);
     // An entry without a record names a key that was written there since its clock was copied.
     struct gr_entry *entry = (struct gr_entry *)x->there.entry;
     uint32_t kept = 0;
@@ -572,8 +570,8 @@ static void on_their_page(
 static void on_late(struct gr_node *node, struct gr_exchange *x, const struct gr_message *message)
 {
     gr_assert(x->state == GR_EXCHANGE_JOIN && x->item_count == 0);
-    for (uint32_t i = 0; i < message->entry_count; i++)
-        gr_offer_add(x, &message->entry[i].key, NULL, false);
+    for (uint32_t i = 0; i < message->page.keys.entry_count; i++)
+        gr_offer_add(x, &message->page.keys.entry[i].key, NULL, false);
     if (message->status != GR_OK || x->item_count == 0 || !goes_on(node, x)) {
         end(node, x, trouble(node, x, message->status));
         return;

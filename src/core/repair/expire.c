@@ -168,9 +168,7 @@ static void ask_owners(struct gr_node *node, struct batch *batch)
         struct gr_message question = {.type = GR_MSG_MATCH,
             .id = batch->call.id,
             .deadline_ms = gr_node_remaining_ms(node, deadline),
-            .key_list = key,
-            .hash_list = fingerprint,
-            .hash_count = batch->count};
+            .match = {.key_list = key, .fingerprint_list = fingerprint, .key_count = batch->count}};
         uint16_t voter = batch->list.voter[i];
         if (voter != node->config.self && (batch->list.held >> i & 1))
             asked |= (uint8_t)(gr_node_send(node, voter, &question) << i);
@@ -221,14 +219,15 @@ bool gr_expire_on_answer(struct gr_node *node, uint16_t peer, const struct gr_me
         return false;
     unsigned position = position_bit(batch, peer);
     if (message->type == GR_MSG_MATCHED && number == 0)
-        stop_waiting(node, batch, message->hash, position, true);
+        stop_waiting(node, batch, message->matched.bits, position, true);
     if (message->type != GR_MSG_STATE || number == 0 || number > batch->count)
         return true;
     struct item *item = &batch->item[number - 1];
-    bool is_valid = message->status == GR_OK &&
-                    (!gr_record_is_part(&message->record) || gr_record_is_paged(&message->record));
+    const struct gr_record *state = &message->state.record;
+    bool is_valid =
+        message->status == GR_OK && (!gr_record_is_part(state) || gr_record_is_paged(state));
     if (is_valid && (item->awaited & position))
-        add_state(node, batch, item, &message->record);
+        add_state(node, batch, item, state);
     stop_waiting(node, batch, UINT64_C(1) << (number - 1), position, is_valid);
     return true;
 }

@@ -60,17 +60,19 @@ static size_t bytes_of(const struct gr_key *key, const struct gr_record *record)
            (1 + (size_t)gr_record_elements(record)) * RECORD_OVERHEAD_BYTES;
 }
 
-static size_t message_bytes(const struct gr_message *message)
+static size_t page_bytes(const struct gr_key_page *page)
 {
-    size_t bytes = bytes_of(&message->key, &message->record);
-    for (uint32_t i = 0; i < message->entry_count; i++)
-        bytes += bytes_of(&message->entry[i].key, &message->entry[i].record);
+    size_t bytes = RECORD_OVERHEAD_BYTES;
+    for (uint32_t i = 0; i < page->entry_count; i++)
+        bytes += bytes_of(&page->entry[i].key, &page->entry[i].record);
     return bytes;
 }
 
 size_t gr_flow_pay(struct gr_node *node, enum gr_work work, const struct gr_message *message)
 {
-    size_t bytes = message_bytes(message);
+    size_t bytes = message->type == GR_MSG_PAGE
+                       ? page_bytes(&message->page.keys)
+                       : bytes_of(&message->key, &gr_message_offer(message)->record);
     gr_work_pay(node, work, bytes, bytes);
     return bytes;
 }
@@ -83,9 +85,9 @@ void gr_flow_prepay_page(struct gr_node *node, struct gr_exchange *x)
 }
 
 void gr_flow_pay_page(
-    struct gr_node *node, const struct gr_exchange *x, const struct gr_message *page)
+    struct gr_node *node, const struct gr_exchange *x, const struct gr_key_page *page)
 {
-    size_t bytes = message_bytes(page), cost = bytes;
+    size_t bytes = page_bytes(page), cost = bytes;
     if (x->copies) {
         cost = GR_MAX(bytes, (size_t)page->entry_count * GR_RECORD_COST);
         gr_flow_of(node, x->peer)->page_cost = (uint32_t)GR_MIN(cost, PREPAID_MAX);

@@ -212,6 +212,7 @@ static void take_clock(struct gr_node *node, struct gr_lag_pair *pair, struct gr
 
 static void on_polled(struct gr_node *node, uint16_t peer, const struct gr_message *message)
 {
+    const struct gr_msg_polled *answer = &message->polled;
     struct gr_lag *lag = lag_of(node);
     if (message->id == 0 || message->id > (uint64_t)lag->polled.ns)
         return;
@@ -222,12 +223,12 @@ static void on_polled(struct gr_node *node, uint16_t peer, const struct gr_messa
     for (struct gr_lag_pair *pair = lag->pair; pair != end_of(lag); pair++) {
         if (pair->peer != peer)
             continue;
-        while (at < message->partition_count && message->partition_list[at] < pair->partition)
+        while (at < answer->partition_count && answer->partition_list[at] < pair->partition)
             at++;
-        if (message->bare)
+        if (answer->is_equal)
             confirm(node, pair, polled);
-        else if (at < message->partition_count && message->partition_list[at] == pair->partition)
-            take_clock(node, pair, polled, &message->clock_list[at], message->hash_list[at]);
+        else if (at < answer->partition_count && answer->partition_list[at] == pair->partition)
+            take_clock(node, pair, polled, &answer->clock_list[at], answer->floor_hash_list[at]);
     }
     advance(node);
 }
@@ -260,8 +261,7 @@ static void poll_peers(struct gr_node *node)
             continue;
         struct gr_message poll = {.type = GR_MSG_POLL,
             .id = (uint64_t)node->now.ns,
-            .ring = node->ring_digest,
-            .hash = hash[m]};
+            .poll = {.ring = node->ring_digest, .hash = hash[m]}};
         (void)gr_node_send(node, m, &poll);
     }
 }
@@ -275,10 +275,10 @@ static uint32_t intervals_of(const struct gr_clock *clock)
 }
 
 // The reply lists the partitions that it vouches for. A corrupt one has forgotten its clock.
-static void answer_poll(struct gr_node *node, uint16_t peer, const struct gr_message *poll)
+static void answer_poll(struct gr_node *node, uint16_t peer, const struct gr_message *message)
 {
     struct gr_lag *lag = lag_of(node);
-    if (poll->ring != node->ring_digest) // lag-3
+    if (message->poll.ring != node->ring_digest) // lag-3
         return;
     list_partitions(node);
     uint16_t *partition = gr_arena_array(&node->scratch, uint16_t, lag->partition_count);
@@ -292,8 +292,9 @@ static void answer_poll(struct gr_node *node, uint16_t peer, const struct gr_mes
         partition[count++] = p;
         hash += hash_of(node, p);
     }
-    struct gr_message reply = {.type = GR_MSG_POLLED, .id = poll->id, .bare = hash == poll->hash};
-    count = reply.bare ? 0 : count;
+    struct gr_message reply = {
+        .type = GR_MSG_POLLED, .id = message->id, .polled.is_equal = hash == message->poll.hash};
+    count = reply.polled.is_equal ? 0 : count;
     struct gr_clock *clock = gr_arena_array(&node->scratch, struct gr_clock, count);
     uint64_t *floor_hash = gr_arena_array(&node->scratch, uint64_t, count);
     uint32_t kept = 0, room = INTERVALS_MAX + count * node->ring->n;
@@ -307,10 +308,10 @@ static void answer_poll(struct gr_node *node, uint16_t peer, const struct gr_mes
         floor_hash[kept] = p->floor_hash;
         clock[kept++] = p->clock;
     }
-    reply.partition_list = partition;
-    reply.clock_list = clock;
-    reply.hash_list = floor_hash;
-    reply.partition_count = reply.clock_count = reply.hash_count = kept;
+    reply.polled.partition_list = partition;
+    reply.polled.clock_list = clock;
+    reply.polled.floor_hash_list = floor_hash;
+    reply.polled.partition_count = kept;
     (void)gr_node_send(node, peer, &reply);
 }
 

@@ -228,12 +228,9 @@ static void on_shown(struct gr_node *node, const struct gr_keyop *op, enum gr_er
         return;
     }
     x->item[index].state = GR_ITEM_SENT;
-    struct gr_message offer = {
-        .type = GR_MSG_OFFER,
+    struct gr_message offer = {.type = GR_MSG_OFFER,
         .key = x->item[index].key,
-        .record = *filled,
-        .index = index,
-    };
+        .offer = {.record = *filled, .index = index}};
     x->item[index].bytes += (uint32_t)gr_flow_pay(node, x->work, &offer);
     const struct gr_record *there = x->item[index].there;
     x->item[index].has_seen_all = there != NULL && has_seen_all(filled, there);
@@ -244,7 +241,6 @@ static void on_shown(struct gr_node *node, const struct gr_keyop *op, enum gr_er
         return;
     }
     offer.id = x->id;
-    offer.partition = x->partition;
     if (gr_absence_say(node, x->peer, &offer))
         gr_exchange_expect(node, x);
     else
@@ -253,7 +249,7 @@ static void on_shown(struct gr_node *node, const struct gr_keyop *op, enum gr_er
 
 // offer-4.
 static bool may_be_lost(struct gr_node *node, struct gr_exchange *x, const struct gr_record *there,
-    const struct gr_message *outcome)
+    const struct gr_offer *outcome)
 {
     if (there == NULL || outcome->verified || !GR_RULE(node, UNWITNESSED))
         return false;
@@ -270,7 +266,8 @@ static bool may_be_lost(struct gr_node *node, struct gr_exchange *x, const struc
 void gr_offer_on_offered(
     struct gr_node *node, struct gr_exchange *x, const struct gr_message *message)
 {
-    uint32_t index = message->index;
+    const struct gr_offer *outcome = &message->offered.offer;
+    uint32_t index = outcome->index;
     if (!is_item(x, index, GR_ITEM_SENT))
         return;
     gr_assert(index < x->item_next && x->item_active > 0);
@@ -280,13 +277,13 @@ void gr_offer_on_offered(
         item_refused(node, x, index, message->status);
         return;
     }
-    bool sound = !gr_record_is_part(&message->record);
-    for (struct gr_siblings all = {.of = &message->record}; gr_siblings_next(&all);)
-        sound &= gr_record_saw(&message->record, &all);
-    size_t bytes = gr_record_value_bytes(&message->record);
+    bool sound = !gr_record_is_part(&outcome->record);
+    for (struct gr_siblings all = {.of = &outcome->record}; gr_siblings_next(&all);)
+        sound &= gr_record_saw(&outcome->record, &all);
+    size_t bytes = gr_record_value_bytes(&outcome->record);
     struct gr_keyop *op = NULL;
     if (sound &&
-        (x->item[index].has_seen_all || !may_be_lost(node, x, x->item[index].there, message)))
+        (x->item[index].has_seen_all || !may_be_lost(node, x, x->item[index].there, outcome)))
         op = gr_keyop_new(node, GR_KEYOP_OFFERED, &x->item[index].key, bytes);
     if (op == NULL) {
         item_done(node, x, index, false);
@@ -296,8 +293,8 @@ void gr_offer_on_offered(
     op->to = &to_outcome;
     op->call = x->id;
     op->index = index;
-    op->unverified = !message->verified;
-    op->incoming = gr_record_copy(&op->arena, &message->record, false);
+    op->unverified = !outcome->verified;
+    op->incoming = gr_record_copy(&op->arena, &outcome->record, false);
     if (gr_replica_submit(node, op) != GR_OK)
         item_done(node, x, index, false);
 }

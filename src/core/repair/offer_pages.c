@@ -52,9 +52,7 @@ static void send_part(
     struct gr_message message = {.type = GR_MSG_PART,
         .id = x->id,
         .key = x->item[index].key,
-        .record = *record,
-        .index = index,
-        .part = item->part};
+        .part = {.offer = {.record = *record, .index = index}, .number = item->part}};
     item->is_sent = true;
     (void)gr_flow_pay(node, x->work, &message);
     gr_exchange_expect(node, x);
@@ -235,7 +233,7 @@ static void on_whole(
         begin_table(node, x, index);
         return;
     }
-    struct gr_keyop *op = gr_whole_state_write(node, &x->item[index].key, message);
+    struct gr_keyop *op = gr_whole_state_write(node, &x->item[index].key, &message->parted.offer);
     if (op != NULL) {
         op->to = &to_state;
         op->call = x->id;
@@ -249,22 +247,25 @@ static void on_whole(
 // replica verifies its outcome if it has discarded one.
 static bool shows_removal(const struct gr_offer_pages *item, const struct gr_message *message)
 {
-    return item->part < GR_PAGES && (item->is_paged ? message->status == GR_OK && message->verified
-                                                    : message->status == GR_ERR_BUSY);
+    return item->part < GR_PAGES &&
+           (item->is_paged ? message->status == GR_OK && message->parted.offer.verified
+                           : message->status == GR_ERR_BUSY);
 }
 
 void gr_offer_pages_on_parted(
     struct gr_node *node, struct gr_exchange *x, const struct gr_message *message)
 {
-    uint32_t index = message->index;
+    const struct gr_offer *outcome = &message->parted.offer;
+    uint32_t index = outcome->index;
     struct gr_offer_pages *item = find(x, index);
-    if (item == NULL || !item->is_sent || (message->status == GR_OK && message->part != item->part))
+    if (item == NULL || !item->is_sent ||
+        (message->status == GR_OK && message->parted.number != item->part))
         return;
     item->is_sent = false;
     (void)gr_flow_pay(node, x->work, message);
-    bool sound = item->part != GR_PART_TABLE || message->hash_count == GR_PAGES;
-    for (struct gr_siblings all = {.of = &message->record}; gr_siblings_next(&all);)
-        sound &= gr_record_saw(&message->record, &all);
+    bool sound = item->part != GR_PART_TABLE || message->parted.page_digests != NULL;
+    for (struct gr_siblings all = {.of = &outcome->record}; gr_siblings_next(&all);)
+        sound &= gr_record_saw(&outcome->record, &all);
     if (shows_removal(item, message) && tries_whole(node, x, index))
         return;
     if (message->status != GR_OK || !sound) {
@@ -272,15 +273,15 @@ void gr_offer_pages_on_parted(
     } else if (item->part == GR_PART_WHOLE) {
         on_whole(node, x, index, message);
     } else if (item->part == GR_PART_TABLE) {
-        item->theirs = gr_record_copy(&x->arena, &message->record, false);
+        item->theirs = gr_record_copy(&x->arena, &outcome->record, false);
         for (uint32_t page = 0; page < GR_PAGES; page++) {
-            item->digest[page] ^= message->hash_list[page];
+            item->digest[page] ^= message->parted.page_digests[page];
             item->differing += item->digest[page] != 0;
         }
         next_part(node, x, index, 0);
     } else {
-        merge(node, x, index, item->part == GR_PART_HEAD ? &item->theirs : &message->record,
-            message->verified);
+        merge(node, x, index, item->part == GR_PART_HEAD ? &item->theirs : &outcome->record,
+            outcome->verified);
     }
 }
 

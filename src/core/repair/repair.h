@@ -138,10 +138,10 @@ struct gr_past {
     uint64_t view, done;
 };
 
-static inline struct gr_past gr_past_of(const struct gr_message *message, uint32_t ownership)
+static inline struct gr_past gr_past_of(
+    struct gr_partition_history history, struct gr_pruning pruning, uint32_t ownership)
 {
-    return (struct gr_past){
-        ownership, message->lacking, message->passed, message->view, message->done};
+    return (struct gr_past){ownership, history.lacking, history.passed, pruning.view, pruning.done};
 }
 
 struct gr_exchange {
@@ -261,7 +261,7 @@ void gr_offer_pages_on_parted(
 // Returns the write that merges the state in a PART or PARTED of GR_PART_WHOLE. The caller sets `to`
 // and submits it. NULL: the state is not acceptable, or the node is busy.
 struct gr_keyop *gr_whole_state_write(
-    struct gr_node *node, const struct gr_key *key, const struct gr_message *message);
+    struct gr_node *node, const struct gr_key *key, const struct gr_offer *offer);
 // Answers such a PART.
 void gr_whole_state_serve(struct gr_node *node, uint16_t peer, const struct gr_message *message);
 
@@ -331,7 +331,7 @@ enum gr_work gr_flow_work(const struct gr_node *node, uint32_t partition);
 // These charge the throttle when a page is requested, and when it has arrived (flow-5).
 void gr_flow_prepay_page(struct gr_node *node, struct gr_exchange *x);
 void gr_flow_pay_page(
-    struct gr_node *node, const struct gr_exchange *x, const struct gr_message *page);
+    struct gr_node *node, const struct gr_exchange *x, const struct gr_key_page *page);
 // Charges the class for the records of a message that is sent or received, and returns their bytes.
 size_t gr_flow_pay(struct gr_node *node, enum gr_work work, const struct gr_message *message);
 void gr_flow_on_link(struct gr_flow *flow);

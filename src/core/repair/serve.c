@@ -87,8 +87,11 @@ static void answer(struct gr_node *node, uint16_t peer, const struct gr_message 
     enum gr_message_type type, enum gr_err status)
 {
     gr_assert(status != GR_OK || type == GR_MSG_JOINED); // all others have something to show
-    struct gr_message message = {
-        .type = type, .id = asked->id, .status = status, .index = asked->index};
+    struct gr_message message = {.type = type, .id = asked->id, .status = status};
+    if (type == GR_MSG_OFFERED)
+        message.offered.offer.index = gr_message_offer(asked)->index;
+    else if (type == GR_MSG_PARTED)
+        message.parted.offer.index = gr_message_offer(asked)->index;
     (void)gr_node_send(node, peer, &message);
 }
 
@@ -148,38 +151,36 @@ static enum gr_err refusal(const struct gr_node *node, uint16_t peer, uint32_t p
 
 static void begin(struct gr_node *node, uint16_t peer, const struct gr_message *message)
 {
-    close_ended(node, peer, message->partition);
-    enum gr_err err = refusal(node, peer, message->partition);
-    if (err == GR_ERR_BUSY && node->partition[message->partition].strippable && !node->low_space)
-        gr_leftover_soon(node, &node->partition[message->partition]); // serve-5
+    uint32_t partition = message->begin.partition;
+    close_ended(node, peer, partition);
+    enum gr_err err = refusal(node, peer, partition);
+    if (err == GR_ERR_BUSY && node->partition[partition].strippable && !node->low_space)
+        gr_leftover_soon(node, &node->partition[partition]); // serve-5
     if (err != GR_OK) {
         answer(node, peer, message, GR_MSG_BEGUN, err);
         return;
     }
-    struct gr_served *served = open_served(node, peer, message->id, message->partition);
-    served->past = gr_past_of(message, node->partition[message->partition].ownership);
-    gr_watch_open(node, &served->watch, message->partition, message->id, &node->repair->trim_timer);
-    struct gr_partition *p = &node->partition[message->partition];
-    p->doubtful |= message->doubtful;
+    struct gr_served *served = open_served(node, peer, message->id, partition);
+    served->past = gr_past_of(
+        message->begin.history, message->begin.pruning, node->partition[partition].ownership);
+    gr_watch_open(node, &served->watch, partition, message->id, &node->repair->trim_timer);
+    struct gr_partition *p = &node->partition[partition];
+    p->doubtful |= message->begin.history.doubtful;
     uint32_t width = gr_merkle_leaves(node->ring) / GR_MERKLE_BRANCHES;
     struct gr_sum branch[GR_MERKLE_BRANCHES];
     for (uint32_t i = 0; i < GR_MERKLE_BRANCHES; i++)
         branch[i] = gr_merkle_sum(p->leaf, i * width, (i + 1) * width);
-    uint64_t done = gr_horizon_shut(node, message->view, message->done);
-    struct gr_message begun = {
-        .type = GR_MSG_BEGUN,
-        .partition = message->partition,
+    uint64_t done = gr_horizon_shut(node, message->begin.pruning.view, message->begin.pruning.done);
+    struct gr_message begun = {.type = GR_MSG_BEGUN,
         .id = message->id,
-        .doubtful = p->doubtful,
-        .lacking = gr_damage_lacks(node, message->partition),
-        .passed = p->passed,
-        .view = node->horizon.view,
-        .done = done,
-        .clock_list = &p->clock,
-        .clock_count = 1,
-        .sum_list = branch,
-        .sum_count = GR_MERKLE_BRANCHES,
-    };
+        .begun = {.history = {.doubtful = p->doubtful,
+                      .lacking = gr_damage_lacks(node, partition),
+                      .passed = p->passed},
+            .pruning = {.view = node->horizon.view, .done = done},
+            .partition = partition,
+            .clock = &p->clock,
+            .sum_list = branch,
+            .sum_count = GR_MERKLE_BRANCHES}};
     (void)gr_node_send(node, peer, &begun);
 }
 
@@ -197,14 +198,10 @@ static void show_leaves(
     uint32_t width = gr_merkle_leaves(node->ring) / GR_MERKLE_BRANCHES, count = 0;
     struct gr_sum sum[GR_MERKLE_LEAVES_MAX];
     for (uint32_t leaf = 0; leaf < gr_merkle_leaves(node->ring); leaf++)
-        if (message->branches >> (leaf / width) & 1)
+        if (message->branch.branches >> (leaf / width) & 1)
             sum[count++] = served->watch.leaf[leaf];
     struct gr_message leaves = {
-        .type = GR_MSG_LEAVES,
-        .id = message->id,
-        .sum_list = sum,
-        .sum_count = count,
-    };
+        .type = GR_MSG_LEAVES, .id = message->id, .leaves = {.sum_list = sum, .sum_count = count}};
     (void)gr_node_send(node, peer, &leaves);
 }
 
@@ -232,10 +229,10 @@ static void enqueue(struct gr_node *node, struct gr_served *served)
 
 static void ask(struct gr_node *node, struct gr_served *served, const struct gr_message *message)
 {
-    gr_assert(served->range.frontier == message->cursor);
-    served->page_from = message->cursor;
-    served->range.whole = message->whole;
-    served->page_limit = message->limit;
+    gr_assert(served->range.frontier == message->range.cursor);
+    served->page_from = message->range.cursor;
+    served->range.whole = message->range.with_values;
+    served->page_limit = message->range.limit;
     enqueue(node, served);
 }
 
@@ -245,19 +242,19 @@ static void range(struct gr_node *node, struct gr_served *served, const struct g
     uint16_t peer = served->peer;
     gr_assert(served->id == message->id); // serve-1
     struct gr_range *at = &served->range;
-    bool goes_on = at->link.in && at->frontier == message->cursor &&
-                   at->end == message->cursor_end && at->frontier > at->first;
-    bool valid = at->page == NULL && served->page_limit == 0 && message->limit > 0 &&
-                 message->limit <= LIMIT_MAX;
+    bool goes_on = at->link.in && at->frontier == message->range.cursor &&
+                   at->end == message->range.end && at->frontier > at->first;
+    bool valid = at->page == NULL && served->page_limit == 0 && message->range.limit > 0 &&
+                 message->range.limit <= LIMIT_MAX;
     if (valid && !goes_on) {
-        int from = leaf_at(node, served->partition, message->cursor);
-        int to = leaf_at(node, served->partition, message->cursor_end);
+        int from = leaf_at(node, served->partition, message->range.cursor);
+        int to = leaf_at(node, served->partition, message->range.end);
         valid = from >= 0 && to > from;
         gr_range_close(node, at);
         if (valid) {
-            gr_range_open(
-                node, at, on_page, served->partition, message->cursor, message->cursor_end, false);
-            served->watch.compared = message->cursor;
+            gr_range_open(node, at, on_page, served->partition, message->range.cursor,
+                message->range.end, false);
+            served->watch.compared = message->range.cursor;
         }
     }
     if (valid)
@@ -311,18 +308,15 @@ static void on_page(
         err = GR_ERR_CORRUPT;
     if (err == GR_OK && served->watch.overflow)
         err = GR_ERR_BUSY;
-    struct gr_message page = {
-        .type = GR_MSG_PAGE,
-        .id = served->id,
-        .status = err,
-        .cursor = at->frontier,
-    };
+    struct gr_message reply = {
+        .type = GR_MSG_PAGE, .id = served->id, .status = err, .page.keys.end = at->frontier};
     if (err == GR_OK)
-        page.entry_count = with_written(node, served, served->page_from, event, &page.entry);
+        reply.page.keys.entry_count =
+            with_written(node, served, served->page_from, event, &reply.page.keys.entry);
     if (whole || err != GR_OK)
         gr_range_close(node, at);
-    (void)gr_flow_pay(node, served->work, &page);
-    (void)gr_node_send(node, peer, &page);
+    (void)gr_flow_pay(node, served->work, &reply);
+    (void)gr_node_send(node, peer, &reply);
 }
 
 // Why an exchange that is open cannot go on, or GR_OK.
@@ -336,8 +330,10 @@ static void take_offer(struct gr_node *node, struct gr_served *served)
 {
     struct gr_keyop *op = GR_CONTAINER(gr_list_take(&served->offers), struct gr_keyop, link);
     gr_assert(op->kind == GR_KEYOP_OFFER && op->peer == served->peer);
-    const struct gr_message asked = {
-        .id = op->peer_call, .index = op->index, .key = op->key, .record = op->incoming};
+    const struct gr_message asked = {.type = GR_MSG_OFFER,
+        .id = op->peer_call,
+        .key = op->key,
+        .offer = {.record = op->incoming, .index = op->index}};
     enum gr_message_type type = op->step == GR_STEP_NONE ? GR_MSG_OFFERED : GR_MSG_PARTED;
     (void)gr_flow_pay(node, served->work, &asked);
     enum gr_err err = trouble(node, served);
@@ -397,17 +393,15 @@ static void answer_part(struct gr_node *node, const struct gr_keyop *op, enum gr
     struct gr_message reply = {.type = GR_MSG_PARTED,
         .id = op->peer_call,
         .key = op->key,
-        .index = op->index,
-        .part = op->kind == GR_KEYOP_SHOW ? GR_PART_TABLE : op->page,
         .status = status,
-        .verified = op->verified};
-    if (status == GR_OK && reply.part == GR_PART_TABLE) {
-        reply.record = gr_pages_head(&node->scratch, state);
-        reply.hash_list = op->pages->digest;
-        reply.hash_count = GR_PAGES;
-    } else if (status == GR_OK && reply.part < GR_PAGES) {
+        .parted = {.offer = {.index = op->index, .verified = op->verified},
+            .number = op->kind == GR_KEYOP_SHOW ? GR_PART_TABLE : op->page}};
+    if (status == GR_OK && reply.parted.number == GR_PART_TABLE) {
+        reply.parted.offer.record = gr_pages_head(&node->scratch, state);
+        reply.parted.page_digests = op->pages->digest;
+    } else if (status == GR_OK && reply.parted.number < GR_PAGES) {
         struct gr_record page = outcome_of(node, op, state);
-        reply.record = gr_record_spare(&node->scratch, &page, &op->incoming);
+        reply.parted.offer.record = gr_record_spare(&node->scratch, &page, &op->incoming);
     } else if (status == GR_OK) { // offer_pages-3
         if (gr_absence_say(node, op->peer, &reply))
             return;
@@ -429,16 +423,13 @@ static void tell_outcome(struct gr_node *node, const struct gr_keyop *op, enum g
         answer_part(node, op, status, merged);
         return;
     }
-    struct gr_message taken = {
-        .type = GR_MSG_OFFERED,
+    struct gr_message taken = {.type = GR_MSG_OFFERED,
         .id = op->peer_call,
-        .index = op->index,
         .status = status,
-        .verified = op->verified,
-        .partition = op->partition,
-    };
+        .offered = {
+            .offer = {.index = op->index, .verified = op->verified}, .partition = op->partition}};
     if (status == GR_OK)
-        taken.record = gr_record_spare(&node->scratch, merged, &op->incoming);
+        taken.offered.offer.record = gr_record_spare(&node->scratch, merged, &op->incoming);
     send_outcome(node, op, &taken);
 }
 
@@ -470,18 +461,19 @@ static void take(struct gr_node *node, struct gr_served *served, const struct gr
 {
     uint16_t peer = served->peer;
     gr_assert(served->id == message->id); // serve-1
+    const struct gr_offer *offer = gr_message_offer(message);
     if (gr_ring_partition(node->ring, message->key.slot) != served->partition ||
-        !gr_record_is_sound(&message->record)) {
+        !gr_record_is_sound(&offer->record)) {
         answer(node, peer, message, answer_of(message->type), GR_ERR_INVALID);
         return;
     }
-    if (message->type == GR_MSG_PART && message->part == GR_PART_WHOLE) {
+    if (message->type == GR_MSG_PART && message->part.number == GR_PART_WHOLE) {
         gr_whole_state_serve(node, peer, message);
         return;
     }
-    bool reads = message->type == GR_MSG_PART && message->part == GR_PART_TABLE;
+    bool reads = message->type == GR_MSG_PART && message->part.number == GR_PART_TABLE;
     struct gr_keyop *op = gr_keyop_new(node, reads ? GR_KEYOP_SHOW : GR_KEYOP_OFFER, &message->key,
-        gr_record_value_bytes(&message->record));
+        gr_record_value_bytes(&offer->record));
     if (op == NULL) {
         answer(node, peer, message, answer_of(message->type), GR_ERR_BUSY);
         return;
@@ -489,25 +481,25 @@ static void take(struct gr_node *node, struct gr_served *served, const struct gr
     op->to = &to_peer;
     op->peer = peer;
     op->peer_call = message->id;
-    op->index = message->index;
+    op->index = offer->index;
     op->wants_pages = reads;
     if (reads) {
-        gr_page_changes_begin(node, served->id, message->index);
+        gr_page_changes_begin(node, served->id, offer->index);
         if (gr_replica_submit(node, op) != GR_OK)
             gr_unreachable("a reader does not wait in the queue");
         return;
     }
     if (message->type == GR_MSG_PART)
-        gr_keyop_limit_to(op, message->part, served->damages);
-    op->unverified = !message->verified;
-    op->incoming = gr_record_copy(&op->arena, &message->record, false);
+        gr_keyop_limit_to(op, message->part.number, served->damages);
+    op->unverified = !offer->verified;
+    op->incoming = gr_record_copy(&op->arena, &offer->record, false);
     node->stats.keys_taken += op->step != GR_STEP_ONE_PAGE;
     node->memory += op->arena.bytes;
     gr_list_append(&served->offers, &op->link);
     enqueue(node, served);
 }
 
-static bool is_named(const struct gr_message *page, const struct gr_key *key)
+static bool is_named(const struct gr_key_page *page, const struct gr_key *key)
 {
     for (uint32_t i = page->entry_count; i > 0; i--)
         if (gr_key_equal(&page->entry[i - 1].key, key))
@@ -521,17 +513,17 @@ static bool names_late(
     struct gr_node *node, struct gr_served *served, const struct gr_message *message)
 {
     uint16_t peer = served->peer;
-    gr_assert(message->clock_count == 1);
     gr_assert(served->watch.link.in || !GR_RULE(node, JOIN_ACROSS_RESTART)); // exchange-1
     struct gr_entry *entry = gr_arena_array(&node->scratch, struct gr_entry, LATE_MAX);
-    struct gr_message page = {.type = GR_MSG_PAGE, .id = message->id, .entry = entry};
+    struct gr_key_page page = {.entry = entry};
     const struct gr_key *key = NULL;
     while (page.entry_count < LATE_MAX &&
-           (key = gr_watch_late(node, &served->watch, &message->clock_list[0])) != NULL)
+           (key = gr_watch_late(node, &served->watch, message->join.clock)) != NULL)
         if (!is_named(&page, key))
             entry[page.entry_count++] = (struct gr_entry){.key = *key};
     if (page.entry_count > 0)
-        (void)gr_node_send(node, peer, &page);
+        (void)gr_node_send(node, peer,
+            &(struct gr_message){.type = GR_MSG_PAGE, .id = message->id, .page.keys = page});
     return page.entry_count > 0;
 }
 
@@ -540,12 +532,12 @@ static void join(struct gr_node *node, struct gr_served *served, const struct gr
     gr_assert(message->type == GR_MSG_JOIN);
     uint16_t peer = served->peer;
     gr_assert(served->id == message->id); // serve-1
-    bool valid = message->clock_count == 1 && message->partition == served->partition;
+    bool valid = message->join.partition == served->partition;
     enum gr_err err = !valid ? GR_ERR_INVALID : served->watch.overflow ? GR_ERR_BUSY : GR_OK;
     if (err == GR_OK && names_late(node, served, message))
         return;
     if (err == GR_OK) {
-        gr_exchange_learn(node, served->partition, peer, &message->clock_list[0], &served->past);
+        gr_exchange_learn(node, served->partition, peer, message->join.clock, &served->past);
     }
     close_served(node, served);
     answer(node, peer, message, GR_MSG_JOINED, err);
@@ -556,12 +548,12 @@ static struct gr_served *take_up(
     struct gr_node *node, uint16_t peer, const struct gr_message *message)
 {
     gr_assert(!GR_RULE(node, JOIN_ACROSS_RESTART)); // serve-1
-    uint32_t partition = message->type == GR_MSG_OFFER
-                             ? gr_ring_partition(node->ring, message->key.slot)
-                             : message->partition;
-    if (message->type != GR_MSG_OFFER && message->type != GR_MSG_JOIN)
-        return NULL;
-    return open_served(node, peer, message->id, partition);
+    if (message->type == GR_MSG_OFFER)
+        return open_served(
+            node, peer, message->id, gr_ring_partition(node->ring, message->key.slot));
+    return message->type == GR_MSG_JOIN
+               ? open_served(node, peer, message->id, message->join.partition)
+               : NULL;
 }
 
 void gr_serve_on_message(struct gr_node *node, uint16_t peer, const struct gr_message *message)

@@ -47,17 +47,16 @@ void gr_trim_on_message(struct gr_node *node, uint16_t peer, const struct gr_mes
         return;
     if (message->type == GR_MSG_TRIM) {
         uint32_t partition = is_own ? x->partition : served->partition;
-        const struct gr_clock clocks[] = {watch->clock, node->partition[partition].clock};
         (void)gr_node_send(node, peer,
             &(struct gr_message){.type = GR_MSG_SEEN,
                 .id = message->id,
-                .partition = partition,
-                .clock_list = clocks,
-                .clock_count = GR_COUNT(clocks)});
-    } else if (message->clock_count == 2 && is_own) {
-        trim_own(node, x, &message->clock_list[1]);
-    } else if (message->clock_count == 2) {
+                .seen = {.partition = partition,
+                    .snapshot = &watch->clock,
+                    .present = &node->partition[partition].clock}});
+    } else if (is_own) {
+        trim_own(node, x, message->seen.present);
+    } else {
         (void)gr_watch_trim(
-            node, watch, &message->clock_list[0], &message->clock_list[1], watch->count);
+            node, watch, message->seen.snapshot, message->seen.present, watch->count);
     }
 }

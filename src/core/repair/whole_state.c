@@ -11,10 +11,10 @@
 #include "core/repair/repair.h"
 
 struct gr_keyop *gr_whole_state_write(
-    struct gr_node *node, const struct gr_key *key, const struct gr_message *message)
+    struct gr_node *node, const struct gr_key *key, const struct gr_offer *offer)
 {
-    const struct gr_record *state = &message->record;
-    if (!message->verified || !gr_record_is_sound(state)) // whole_state-2
+    const struct gr_record *state = &offer->record;
+    if (!offer->verified || !gr_record_is_sound(state)) // whole_state-2
         return NULL;
     struct gr_keyop *op = gr_keyop_new(node, GR_KEYOP_DELTA, key, gr_record_value_bytes(state));
     if (op == NULL)
@@ -31,9 +31,8 @@ static struct gr_message reply_to(const struct gr_keyop *op, enum gr_err status)
     return (struct gr_message){.type = GR_MSG_PARTED,
         .id = op->peer_call,
         .key = op->key,
-        .index = op->item,
-        .part = GR_PART_WHOLE,
-        .status = status};
+        .status = status,
+        .parted = {.offer.index = op->item, .number = GR_PART_WHOLE}};
 }
 
 static void on_stored(
@@ -48,7 +47,7 @@ static void on_shown(struct gr_node *node, const struct gr_keyop *op, enum gr_er
     const struct gr_record *filled)
 {
     struct gr_message reply = reply_to(op, err);
-    reply.record = *filled;
+    reply.parted.offer.record = *filled;
     if (err == GR_OK && gr_record_is_part(filled))
         err = GR_ERR_PAGED;
     else if (err == GR_OK && !gr_absence_say(node, op->peer, &reply))
@@ -61,15 +60,16 @@ static void on_shown(struct gr_node *node, const struct gr_keyop *op, enum gr_er
 void gr_whole_state_serve(struct gr_node *node, uint16_t peer, const struct gr_message *message)
 {
     static const struct gr_keyop_to to_peer = {.shown = on_shown, .stored = on_stored};
+    const struct gr_offer *offer = &message->part.offer;
     const struct gr_keyop asked = {
-        .peer = peer, .peer_call = message->id, .key = message->key, .item = message->index};
-    struct gr_keyop *op = message->verified ? gr_whole_state_write(node, &message->key, message)
-                                            : gr_keyop_new(node, GR_KEYOP_SHOW, &message->key, 0);
+        .peer = peer, .peer_call = message->id, .key = message->key, .item = offer->index};
+    struct gr_keyop *op = offer->verified ? gr_whole_state_write(node, &message->key, offer)
+                                          : gr_keyop_new(node, GR_KEYOP_SHOW, &message->key, 0);
     if (op != NULL) {
         op->to = &to_peer;
         op->peer = peer;
         op->peer_call = message->id;
-        op->item = message->index;
+        op->item = offer->index;
     }
     if (op == NULL || gr_replica_submit(node, op) != GR_OK)
         on_stored(node, &asked, GR_ERR_BUSY, false);

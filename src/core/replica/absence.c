@@ -220,26 +220,34 @@ bool gr_absence_takes(const struct gr_record *shown, const struct gr_record *sai
     return false;
 }
 
+// Marks the message as verified, and returns the state that it has. A REPAIR has no such flag.
+static struct gr_record *mark_verified(struct gr_message *message)
+{
+    if (message->type == GR_MSG_REPAIR)
+        return &message->repair.record;
+    struct gr_offer *offer = (struct gr_offer *)gr_message_offer(message);
+    offer->verified = true;
+    return &offer->record;
+}
+
 bool gr_absence_say(struct gr_node *node, uint16_t member, const struct gr_message *message)
 {
     gr_assert(member != node->config.self);
     gr_assert(message->type == GR_MSG_REPAIR || message->type == GR_MSG_OFFER ||
               message->type == GR_MSG_PART || message->type == GR_MSG_PARTED);
-    if (!GR_RULE(node, UNWITNESSED)) {
-        struct gr_message now = *message;
-        now.verified = true;
-        return gr_node_send(node, member, &now);
-    }
-    if (!gr_node_has_room(node, gr_record_value_bytes(&message->record)))
+    struct gr_message verified = *message;
+    struct gr_record *state = mark_verified(&verified);
+    if (!GR_RULE(node, UNWITNESSED))
+        return gr_node_send(node, member, &verified);
+    if (!gr_node_has_room(node, gr_record_value_bytes(state)))
         return false;
     struct lookup *lookup = lookup_new(node, &message->key);
     if (lookup == NULL)
         return false;
+    verified.key = gr_key_copy(&lookup->arena, &message->key);
+    *state = gr_record_copy(&lookup->arena, state, false);
     lookup->member = member;
-    lookup->message = *message;
-    lookup->message.verified = true;
-    lookup->message.key = gr_key_copy(&lookup->arena, &message->key);
-    lookup->message.record = gr_record_copy(&lookup->arena, &message->record, false);
+    lookup->message = verified;
     node->memory += lookup->arena.bytes;
     return true;
 }
@@ -276,7 +284,8 @@ static bool adds_up(struct gr_node *node, const struct gr_range *range, enum gr_
 static void lookup_end(struct gr_node *node, struct lookup *lookup, bool sound)
 {
     gr_absence_told told = lookup->told;
-    gr_assert(told != NULL || lookup->message.verified); // absence-3
+    gr_assert(told != NULL || lookup->message.type == GR_MSG_REPAIR ||
+              gr_message_offer(&lookup->message)->verified); // absence-3
     uint64_t ticket = lookup->ticket;
     if (sound && told == NULL)
         (void)gr_node_send(node, lookup->member, &lookup->message);

@@ -33,47 +33,43 @@ static void refuse(
 static int relay(struct gr_node *node, uint16_t peer, const struct gr_message *message)
 {
     gr_assert(message->type == GR_MSG_DELTA);
-    gr_assert(message->owed_to == 0); // that would be a hint
+    gr_assert(message->delta.owed_to == 0); // that would be a hint
     struct gr_message passed = *message;
-    passed.relay_count = 0;
-    passed.asked_by = node->ring->member[peer].id;
-    for (uint32_t i = 0; i < message->relay_count; i++) {
-        int to = gr_ring_find(node->ring, message->relay_list[i]);
+    passed.delta.relay_count = 0;
+    passed.delta.asked_by = node->ring->member[peer].id;
+    for (uint32_t i = 0; i < message->delta.relay_count; i++) {
+        int to = gr_ring_find(node->ring, message->delta.relay_list[i]);
         if (to >= 0 && to != peer && to != node->config.self &&
             gr_node_send(node, (uint16_t)to, &passed))
             gr_probe(&node->probes, GR_PROBE_RELAY_PASSED);
     }
-    int asker = message->asked_by == 0 ? peer : gr_ring_find(node->ring, message->asked_by);
+    int asker =
+        message->delta.asked_by == 0 ? peer : gr_ring_find(node->ring, message->delta.asked_by);
     return asker == node->config.self ? -1 : asker;
 }
 
 static void show(struct gr_node *node, uint16_t peer, uint64_t call, const struct gr_key *key,
-    bool bare, bool bounded, const struct gr_scope *scope, enum gr_err status,
-    const struct gr_record *filled, const struct gr_pages *pages)
+    bool bounded, const struct gr_scope *scope, enum gr_err status, const struct gr_record *filled,
+    const struct gr_pages *pages)
 {
     uint32_t partition = gr_ring_partition(node->ring, key->slot);
-    struct gr_message state = {.type = GR_MSG_STATE,
+    struct gr_message answer = {.type = GR_MSG_STATE,
         .id = call,
         .status = status,
         .key = *key,
-        .bare = bare,
-        .unverified = gr_unverified(node, partition),
-        .marked = gr_node_may_have_missed(node, partition),
-        .bounded = bounded,
-        .record = *filled};
-    if (status == GR_OK && (scope->flags & GR_SCOPE_CLOCK)) {
-        state.clock_list = &node->partition[partition].clock;
-        state.clock_count = 1;
-    }
-    if (status == GR_OK && pages != NULL) {
-        state.hash_list = pages->digest;
-        state.hash_count = GR_PAGES;
-    }
+        .state = {.unverified = gr_unverified(node, partition),
+            .marked = gr_node_may_have_missed(node, partition),
+            .has_recency = bounded,
+            .record = *filled}};
+    if (status == GR_OK && (scope->flags & GR_SCOPE_CLOCK))
+        answer.state.clock = &node->partition[partition].clock;
+    if (status == GR_OK && pages != NULL)
+        answer.state.page_digests = pages->digest;
     if (bounded) {
-        state.recency = gr_replica_recency(node, partition);
+        answer.state.recency = gr_replica_recency(node, partition);
         node->serves_bounded = true;
     }
-    (void)gr_node_send(node, peer, &state);
+    (void)gr_node_send(node, peer, &answer);
 }
 
 static void on_shown(struct gr_node *node, const struct gr_keyop *op, enum gr_err status,
@@ -81,8 +77,8 @@ static void on_shown(struct gr_node *node, const struct gr_keyop *op, enum gr_er
 {
     gr_assert(op->kind == GR_KEYOP_READ);
     if (!gr_instant_reached(node->now, op->deadline)) // else the asker has given up
-        show(node, op->peer, op->peer_call, &op->key, op->bare, op->bounded, &op->scope, status,
-            filled, op->pages);
+        show(node, op->peer, op->peer_call, &op->key, op->bounded, &op->scope, status, filled,
+            op->pages);
 }
 
 // The peer sends the write itself.
@@ -94,12 +90,12 @@ static bool on_drawn(struct gr_node *node, struct gr_keyop *op, const struct gr_
     struct gr_message answer = {.type = GR_MSG_DRAWN,
         .id = op->peer_call,
         .key = op->key,
-        .dot = drawn->dot,
-        .context = op->draw.plain ? drawn->seen : GR_CONTEXT_NOTHING,
-        .above = drawn->above,
-        .doubtful = node->partition[op->partition].doubtful, // absence-10
-        .record = adds ? drawn->written : drawn->shares,
-        .shown = drawn->shown};
+        .drawn = {.dot = drawn->dot,
+            .context = op->draw.plain ? drawn->seen : GR_CONTEXT_NOTHING,
+            .above = drawn->above,
+            .doubtful = node->partition[op->partition].doubtful, // absence-10
+            .record = adds ? drawn->written : drawn->shares,
+            .shown = drawn->shown}};
     if (!adds)
         gr_dots_give(node, op, drawn);
     if (!gr_node_send(node, op->peer, &answer))
@@ -122,8 +118,7 @@ static void on_written(struct gr_node *node, struct gr_keyop *op, const struct g
     struct gr_record missed = gr_counter_before(&node->scratch, merged, value->origin.time);
     if (missed.count == 0)
         return;
-    show(
-        node, op->peer, op->peer_call, &op->key, false, false, &GR_SCOPE_ALL, GR_OK, &missed, NULL);
+    show(node, op->peer, op->peer_call, &op->key, false, &GR_SCOPE_ALL, GR_OK, &missed, NULL);
     node->memory -= op->arena.bytes;
     struct gr_record *report = gr_arena_new(&op->arena, struct gr_record);
     *report = gr_record_copy(&op->arena, &missed, false);
@@ -146,22 +141,22 @@ static void on_stored(
 static const struct gr_keyop_to to_peer = {
     .drawn = on_drawn, .written = on_written, .shown = on_shown, .stored = on_stored};
 
-enum gr_err gr_replica_take(struct gr_node *node, const struct gr_message *delta,
+enum gr_err gr_replica_take(struct gr_node *node, const struct gr_message *message,
     const struct gr_keyop_to *to, uint64_t call)
 {
-    gr_assert(delta->type == GR_MSG_DELTA && delta->owed_to == 0);
+    gr_assert(message->type == GR_MSG_DELTA && message->delta.owed_to == 0);
     if (node->store != GR_OK ||
-        !gr_holder_takes(node, gr_ring_partition(node->ring, delta->key.slot)))
+        !gr_holder_takes(node, gr_ring_partition(node->ring, message->key.slot)))
         return node->store != GR_OK ? node->store : GR_ERR_NOT_OWNER;
-    struct gr_keyop *op =
-        gr_keyop_new(node, GR_KEYOP_DELTA, &delta->key, gr_record_copy_bytes(&delta->record));
+    struct gr_keyop *op = gr_keyop_new(
+        node, GR_KEYOP_DELTA, &message->key, gr_record_copy_bytes(&message->delta.record));
     if (op == NULL)
         return GR_ERR_BUSY;
     op->to = to;
     op->call = call;
-    op->durable = delta->durable;
-    op->dot = delta->dot;
-    op->incoming = gr_record_copy(&op->arena, &delta->record, false);
+    op->durable = message->delta.must_sync;
+    op->dot = message->delta.dot;
+    op->incoming = gr_record_copy(&op->arena, &message->delta.record, false);
     return gr_replica_submit(node, op);
 }
 
@@ -172,36 +167,47 @@ void gr_replica_tell(
     gr_assert(op->dot.actor.store == node->config.actor.store);
     struct gr_preference list = gr_holder_list(node, op->partition);
     for (uint16_t m = 0; m < node->ring->member_count; m++) {
-        struct gr_message message = {
-            .type = GR_MSG_DELTA,
+        struct gr_message message = {.type = GR_MSG_DELTA,
             .id = gr_node_id(node), // no call's: the acknowledgement is not waited for
             .deadline_ms =
                 gr_node_remaining_ms(node, gr_instant_after(node->now, node->config.write_timeout)),
             .key = op->key,
-            .record = *written,
-            .dot = op->dot,
-        };
+            .delta = {.record = *written, .dot = op->dot}};
         if (m != node->config.self && gr_preference_position(&list, m) >= 0)
             (void)gr_node_send(node, m, &message);
     }
+}
+
+// The record of a DELTA or a REPAIR. NULL for the other types.
+static const struct gr_record *incoming_of(const struct gr_message *message)
+{
+    if (message->type == GR_MSG_DELTA)
+        return &message->delta.record;
+    return message->type == GR_MSG_REPAIR ? &message->repair.record : NULL;
 }
 
 // What the message says beside its key.
 static void take_over(struct gr_keyop *op, const struct gr_message *message)
 {
     if (message->type == GR_MSG_READ) {
-        op->scope = gr_scope_copy(&op->arena, &message->scope);
-        op->bounded = message->bounded;
-        op->wants_pages = message->scope.flags & GR_SCOPE_PAGES;
+        op->scope = gr_scope_copy(&op->arena, &message->read.scope);
+        op->bare = message->read.without_values;
+        op->bounded = message->read.bounded;
+        op->wants_pages = message->read.scope.flags & GR_SCOPE_PAGES;
     } else if (message->type == GR_MSG_DRAW) {
         op->draw = message->draw;
         op->draw.seen = gr_context_copy(&op->arena, &message->draw.seen);
         op->draw.shares = gr_record_copy(&op->arena, &message->draw.shares, false);
         op->draw.count = gr_count_copy(&op->arena, message->draw.count);
         op->scope = gr_dots_scope(&op->arena, &op->draw);
+    } else if (message->type == GR_MSG_DELTA) {
+        op->incoming = gr_record_copy(&op->arena, &message->delta.record, false);
+        op->dot = message->delta.dot;
+        op->is_touch = message->delta.without_values;
+        op->durable = message->delta.must_sync;
     } else {
-        op->incoming = gr_record_copy(&op->arena, &message->record, false);
-        op->dot = message->type == GR_MSG_DELTA ? message->dot : (struct gr_dot){0};
+        op->incoming = gr_record_copy(&op->arena, &message->repair.record, false);
+        op->unverified = message->id != 0;
     }
 }
 
@@ -234,10 +240,10 @@ void gr_replica_on_message(struct gr_node *node, uint16_t peer, const struct gr_
         if (asker < 0)
             return;
         peer = (uint16_t)asker;
-        if (message->doubtful)
+        if (message->delta.doubtful)
             node->partition[partition].doubtful = true; // absence-10
-        if (message->durable)
-            note_hint(node, &message->record);
+        if (message->delta.must_sync)
+            note_hint(node, &message->delta.record);
     }
     gr_assert(peer != node->config.self);
     node->stats.load++;
@@ -246,7 +252,9 @@ void gr_replica_on_message(struct gr_node *node, uint16_t peer, const struct gr_
         refuse(node, peer, message, fills ? GR_ERR_LOADING : GR_ERR_NOT_OWNER);
         return;
     }
-    if (!reads && !draws && !gr_message_is_sound(message)) {
+    const struct gr_record *incoming = incoming_of(message);
+    if (incoming != NULL && !(message->type == GR_MSG_DELTA ? gr_delta_is_sound(&message->delta)
+                                                            : gr_record_is_sound(incoming))) {
         refuse(node, peer, message, GR_ERR_INVALID);
         return;
     }
@@ -261,19 +269,20 @@ void gr_replica_on_message(struct gr_node *node, uint16_t peer, const struct gr_
         gr_probe(&node->probes, GR_PROBE_MESSAGE_LATE);
         return;
     }
+    const struct gr_msg_read *read = reads ? &message->read : NULL;
     struct gr_record shown;
-    if (reads && !(message->scope.flags & GR_SCOPE_PAGES) &&
-        gr_replica_glance(node, &message->key, &message->scope, message->bare, &shown)) {
+    if (reads && !(read->scope.flags & GR_SCOPE_PAGES) &&
+        gr_replica_glance(node, &message->key, &read->scope, read->without_values, &shown)) {
         gr_node_foreground(node, node->arrived);
-        show(node, peer, message->id, &message->key, message->bare, message->bounded,
-            &message->scope, GR_OK, &shown, NULL);
+        show(node, peer, message->id, &message->key, read->bounded, &read->scope, GR_OK, &shown,
+            NULL);
         return;
     }
     enum gr_keyop_kind kind = reads                           ? GR_KEYOP_READ
                               : draws                         ? GR_KEYOP_PUT
                               : message->type == GR_MSG_DELTA ? GR_KEYOP_DELTA
                                                               : GR_KEYOP_REPAIR;
-    size_t bytes = gr_record_copy_bytes(&message->record);
+    size_t bytes = incoming != NULL ? gr_record_copy_bytes(incoming) : 0;
     struct gr_keyop *op = gr_keyop_new(node, kind, &message->key, bytes);
     if (op == NULL) {
         refuse(node, peer, message, GR_ERR_BUSY);
@@ -282,10 +291,6 @@ void gr_replica_on_message(struct gr_node *node, uint16_t peer, const struct gr_
     op->to = &to_peer;
     op->peer = peer;
     op->peer_call = message->id;
-    op->unverified = message->type == GR_MSG_REPAIR && message->id != 0;
-    op->bare = reads && message->bare;
-    op->is_touch = kind == GR_KEYOP_DELTA && message->bare;
-    op->durable = message->durable;
     op->deadline = deadline;
     take_over(op, message);
     if (gr_replica_submit(node, op) != GR_OK)
@@ -295,38 +300,38 @@ void gr_replica_on_message(struct gr_node *node, uint16_t peer, const struct gr_
 // get_batch-2.
 void gr_replica_on_match(struct gr_node *node, uint16_t peer, const struct gr_message *message)
 {
-    gr_assert(message->hash_count <= GR_MATCH_KEYS_MAX);
-    node->stats.load += message->hash_count;
+    gr_assert(message->match.key_count <= GR_MATCH_KEYS_MAX);
+    node->stats.load += message->match.key_count;
     if (gr_instant_reached(
             node->now, gr_instant_after(node->arrived, gr_span_ms(message->deadline_ms)))) {
         gr_probe(&node->probes, GR_PROBE_MESSAGE_LATE);
         return;
     }
-    gr_cache_prefetch(node, message->key_list, message->hash_count);
+    gr_cache_prefetch(node, message->match.key_list, message->match.key_count);
     struct gr_message reply = {.type = GR_MSG_MATCHED, .id = message->id};
-    for (uint32_t i = 0; i < message->hash_count; i++) {
-        uint64_t own = gr_replica_fingerprint(node, &message->key_list[i], GR_CACHE_BARE, NULL);
-        if (own != 0 && (own == message->hash_list[i] || !GR_RULE(node, BATCH_BLIND)))
-            reply.hash |= UINT64_C(1) << i;
+    for (uint32_t i = 0; i < message->match.key_count; i++) {
+        uint64_t own =
+            gr_replica_fingerprint(node, &message->match.key_list[i], GR_CACHE_BARE, NULL);
+        if (own != 0 && (own == message->match.fingerprint_list[i] || !GR_RULE(node, BATCH_BLIND)))
+            reply.matched.bits |= UINT64_C(1) << i;
     }
     gr_node_foreground(node, node->arrived);
     (void)gr_node_send(node, peer, &reply);
-    for (uint32_t i = 0; i < message->hash_count; i++)
-        if (!(reply.hash >> i & 1))
+    for (uint32_t i = 0; i < message->match.key_count; i++)
+        if (!(reply.matched.bits >> i & 1))
             gr_replica_on_message(node, peer,
                 &(struct gr_message){.type = GR_MSG_READ,
                     .id = message->id + 1 + i,
                     .deadline_ms = message->deadline_ms,
-                    .key = message->key_list[i],
-                    .bare = true,
-                    .scope = GR_SCOPE_ALL});
+                    .key = message->match.key_list[i],
+                    .read = {.without_values = true, .scope = GR_SCOPE_ALL}});
 }
 
 static void on_looked(struct gr_node *node, const struct gr_keyop *op, enum gr_err status,
     const struct gr_record *filled)
 {
     gr_assert(op->repairs && op->peer != node->config.self);
-    struct gr_message state = {.type = GR_MSG_REPAIR, .key = op->key, .record = *filled};
+    struct gr_message state = {.type = GR_MSG_REPAIR, .key = op->key, .repair.record = *filled};
     if (status == GR_OK && !gr_record_is_part(filled) && !gr_absence_say(node, op->peer, &state))
         return; // an exchange finds it
 }

@@ -70,11 +70,11 @@ void gr_keyop_tell_ack(
     gr_assert(!durable || status == GR_OK);
     gr_assert(!durable || op->write_number <= node->synced || !GR_RULE(node, ACK_BEFORE_SYNC) ||
               !GR_RULE(node, EARLY_DURABLE)); // durability-1
-    struct gr_message ack = {
-        .type = GR_MSG_ACK, .id = op->peer_call, .status = status, .durable = durable};
+    struct gr_message message = {
+        .type = GR_MSG_ACK, .id = op->peer_call, .status = status, .ack.durable = durable};
     if (op->report != NULL)
-        ack.record = *op->report;
-    (void)gr_node_send(node, op->peer, &ack);
+        message.ack.report = *op->report;
+    (void)gr_node_send(node, op->peer, &message);
 }
 
 void gr_keyop_queue(struct gr_list *list, struct gr_keyop *op)

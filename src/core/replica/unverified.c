@@ -58,7 +58,7 @@ void gr_unverified_report(struct gr_node *node, uint16_t member, const struct gr
 {
     gr_probe(&node->probes, GR_PROBE_UNVERIFIED_DISPUTED);
     struct gr_message message = {
-        .type = GR_MSG_VERIFY, .key = *key, .member = node->ring->member[member].id};
+        .type = GR_MSG_VERIFY, .key = *key, .verify.member = node->ring->member[member].id};
     if (member == node->config.self)
         gr_unverified_hurry(node, gr_ring_partition(node->ring, key->slot));
     else

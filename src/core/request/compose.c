@@ -150,15 +150,15 @@ void gr_compose_send_unused(struct gr_node *node, const struct gr_put *put,
     struct gr_message nothing = {.type = GR_MSG_DELTA,
         .id = gr_node_id(node), // no call's: the acknowledgement is not waited for
         .key = *key,
-        .dot = *dot,
-        .record = {.context = gr_context_make(&node->scratch, NULL, 0, dot, 1)}};
+        .delta = {
+            .dot = *dot, .record = {.context = gr_context_make(&node->scratch, NULL, 0, dot, 1)}}};
     struct gr_sibling again = {.dot = *dot};
     if (!GR_RULE(node, RENAMED) && put != NULL && put->delta.count > 0) {
         again.value = put->delta.sibling[0].value;
         again.has_metadata = put->delta.sibling[0].has_metadata;
         again.origin = put->delta.sibling[0].origin;
-        nothing.record.sibling = &again;
-        nothing.record.count = 1;
+        nothing.delta.record.sibling = &again;
+        nothing.delta.record.count = 1;
     }
     for (uint8_t i = 0; i < node->ring->n; i++)
         if (owner[i] != node->config.self)

@@ -91,17 +91,16 @@ static void answer(struct gr_node *node, struct dump *dump)
 }
 
 static void keep_page(
-    struct gr_node *node, struct dump *dump, int position, const struct gr_message *message)
+    struct gr_node *node, struct dump *dump, int position, const struct gr_key_page *page)
 {
     struct gr_arena *arena = &dump->call.arena;
-    struct gr_entry *entry = gr_arena_array(arena, struct gr_entry, message->entry_count);
-    for (uint32_t i = 0; i < message->entry_count; i++)
-        entry[i] = (struct gr_entry){.key = gr_key_copy(arena, &message->entry[i].key),
-            .record = gr_record_copy(arena, &message->entry[i].record, false)};
-    dump->page[position] = (struct page){.entry = entry,
-        .count = message->entry_count,
-        .fill = gr_context_copy(arena, &message->context)};
-    dump->end = GR_MIN(dump->end, message->cursor);
+    struct gr_entry *entry = gr_arena_array(arena, struct gr_entry, page->entry_count);
+    for (uint32_t i = 0; i < page->entry_count; i++)
+        entry[i] = (struct gr_entry){.key = gr_key_copy(arena, &page->entry[i].key),
+            .record = gr_record_copy(arena, &page->entry[i].record, false)};
+    dump->page[position] = (struct page){
+        .entry = entry, .count = page->entry_count, .fill = gr_context_copy(arena, &page->fill)};
+    dump->end = GR_MIN(dump->end, page->end);
     dump->answered |= (uint8_t)(1U << position);
     gr_call_account(node, &dump->call);
 }
@@ -112,8 +111,7 @@ static void ask(struct gr_node *node, struct dump *dump, uint8_t position)
     struct gr_message question = {.type = GR_MSG_DUMP,
         .id = dump->call.id,
         .deadline_ms = gr_node_remaining_ms(node, dump->call.deadline),
-        .partition = dump->partition,
-        .cursor = dump->cursor};
+        .dump = {.partition = dump->partition, .cursor = dump->cursor}};
     dump->unasked &= (uint8_t)~(1U << position);
     if (voter == node->config.self)
         gr_dump_page_start(node, voter, &question);
@@ -154,8 +152,8 @@ void gr_dump_on_page(
     if (position < 0 || !(dump->waiting >> position & 1))
         return;
     dump->waiting &= (uint8_t)~(1U << position);
-    if (page->status == GR_OK && page->cursor > dump->cursor)
-        keep_page(node, dump, position, page);
+    if (page->status == GR_OK && page->dumped.end > dump->cursor)
+        keep_page(node, dump, position, &page->dumped);
     else
         ask_enough(node, dump);
     if (dump->waiting == 0)

@@ -125,12 +125,12 @@ static bool matches_tree(struct gr_node *node, const struct reading *reading, ui
 static void send_page(
     struct gr_node *node, struct reading *reading, const struct gr_event *event, gr_cursor end)
 {
-    struct gr_message page = {.context = event->context, .entry = event->entry, .cursor = end};
+    struct gr_key_page page = {.entry = event->entry, .fill = event->context, .end = end};
     for (const struct gr_entry *at = event->entry;
         page.entry_count < event->entry_count && gr_cursor_of(at->key.slot, at->key.hash) < end;
         at++)
         page.entry_count++;
-    finish(node, reading, &page);
+    finish(node, reading, &(struct gr_message){.dumped = page});
 }
 
 static void pay(struct gr_node *node, const struct gr_event *event)
@@ -182,8 +182,8 @@ void gr_dump_page_start(struct gr_node *node, uint16_t member, const struct gr_m
 {
     gr_assert(question->type == GR_MSG_DUMP);
     uint32_t partition = gr_ring_partition(
-        node->ring, (uint16_t)(GR_MIN(question->cursor, GR_CURSOR_END - 1) >> 38));
-    bool is_valid = question->cursor < GR_CURSOR_END && question->partition == partition;
+        node->ring, (uint16_t)(GR_MIN(question->dump.cursor, GR_CURSOR_END - 1) >> 38));
+    bool is_valid = question->dump.cursor < GR_CURSOR_END && question->dump.partition == partition;
     if (member != node->config.self && (!is_valid || !gr_node_has_room(node, 0))) {
         (void)gr_node_send(node, member,
             &(struct gr_message){.type = GR_MSG_DUMPED,
@@ -197,8 +197,8 @@ void gr_dump_page_start(struct gr_node *node, uint16_t member, const struct gr_m
     reading->coordinator = member;
     reading->dump = question->id;
     reading->partition = partition;
-    reading->cursor = question->cursor;
-    reading->leaf = gr_merkle_leaf(node->ring, partition, question->cursor);
+    reading->cursor = question->dump.cursor;
+    reading->leaf = gr_merkle_leaf(node->ring, partition, question->dump.cursor);
     reading->damages = node->partition[partition].damages;
     gr_timer_set(&node->timers, &reading->call.timer, node->now);
 }

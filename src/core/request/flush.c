@@ -93,18 +93,17 @@ static struct gr_message books(struct gr_node *node, uint64_t id, bool trays)
     }
     return (struct gr_message){.type = GR_MSG_BOOKED,
         .id = id,
-        .bare = trays,
-        .partition_list = partition,
-        .partition_count = count,
-        .clock_list = clock,
-        .clock_count = count};
+        .booked = {.of_hints = trays,
+            .partition_list = partition,
+            .partition_count = count,
+            .clock_list = clock}};
 }
 
 static void on_durable(
     struct gr_node *node, const struct gr_keyop *op, enum gr_err err, bool durable)
 {
     struct gr_message ack = {
-        .type = GR_MSG_ACK, .id = op->peer_call, .status = err, .durable = durable};
+        .type = GR_MSG_ACK, .id = op->peer_call, .status = err, .ack.durable = durable};
     struct gr_call *own =
         op->peer == node->config.self ? gr_call_find(node, GR_CALL_FLUSH, ack.id) : NULL;
     if (op->peer != node->config.self)
@@ -144,7 +143,7 @@ static bool is_outdated(const struct gr_node *node, const struct gr_message *mes
     if (!is_last_round(message) || message->floors.count == 0)
         return false;
     uint64_t own = gr_patterns_flush_digest(&node->patterns, message->floors.floor->bucket);
-    return own != 0 && own != message->hash;
+    return own != 0 && (message->type != GR_MSG_FLOOR_IF || own != message->floor_if.patterns);
 }
 
 void gr_flush_take_floors(struct gr_node *node, const struct gr_message *message)
@@ -169,7 +168,7 @@ void gr_flush_on_message(struct gr_node *node, uint16_t peer, const struct gr_me
         answer_floors(node, peer, message);
         return;
     }
-    struct gr_message booked = books(node, message->id, message->bare);
+    struct gr_message booked = books(node, message->id, message->books.of_hints);
     (void)gr_node_send(node, peer, &booked);
 }
 
@@ -233,13 +232,14 @@ static void remove_strict_dots(struct gr_clock *clock)
 static void ask(struct gr_node *node, struct flush *flush, enum round round)
 {
     gr_assert(flush->waiting == 0);
-    struct gr_message message = {.type = round == FLOORS ? GR_MSG_FLOOR : GR_MSG_BOOKS,
-        .id = flush->call.id,
-        .bare = round == TRAYS};
+    struct gr_message message = {
+        .type = round == FLOORS ? GR_MSG_FLOOR : GR_MSG_BOOKS, .id = flush->call.id};
+    if (round != FLOORS)
+        message.books.of_hints = round == TRAYS;
     message.floors.floor = flush->floor;
     if (round == FLOORS && flush->patterns != 0) {
         message.type = GR_MSG_FLOOR_IF;
-        message.hash = flush->patterns;
+        message.floor_if.patterns = flush->patterns;
     }
     for (uint32_t p = 0; p < node->ring->partitions && round == FLOORS; p++) {
         if (flush->patterns != 0 && GR_RULE(node, STRICT_FLUSH_COVERS))
@@ -307,11 +307,11 @@ void gr_flush_on_answer(
 {
     gr_assert(call->kind == GR_CALL_FLUSH);
     struct flush *flush = (struct flush *)call;
-    enum round of = message->type == GR_MSG_ACK ? FLOORS : message->bare ? TRAYS : BOOKS;
+    enum round of = message->type == GR_MSG_ACK ? FLOORS : message->booked.of_hints ? TRAYS : BOOKS;
     if (!is_asked(flush, member) || of != flush->round)
         return;
-    for (uint32_t i = 0; i < message->partition_count && of != FLOORS; i++) {
-        uint32_t p = message->partition_list[i];
+    for (uint32_t i = 0; of != FLOORS && i < message->booked.partition_count; i++) {
+        uint32_t p = message->booked.partition_list[i];
         if (p >= node->ring->partitions)
             continue;
         struct gr_preference list = gr_holder_list(node, p);
@@ -319,7 +319,7 @@ void gr_flush_on_answer(
         if (of == BOOKS && position >= 0)
             flush->read[p] |= (uint8_t)(1U << position);
         if (member == node->config.self || GR_RULE(node, ONE_BOOK))
-            join(&call->arena, &flush->floor[p].below, &message->clock_list[i]);
+            join(&call->arena, &flush->floor[p].below, &message->booked.clock_list[i]);
     }
     gr_call_account(node, call);
     one_less(node, flush, member, message->status == GR_OK ? ANSWERED : LEFT_OUT);

@@ -538,16 +538,17 @@ void gr_get_on_state(struct gr_node *node, struct gr_call *call, uint16_t member
 void gr_get_on_message(
     struct gr_node *node, struct gr_call *call, uint16_t peer, const struct gr_message *message)
 {
+    const struct gr_msg_state *state = &message->state;
     struct gr_get *get = (struct gr_get *)call;
     int position = get->bounded == NULL ? -1 : gr_preference_voted(&get->list, peer);
-    if (position >= 0 && message->bounded && get->state[position] == GR_GET_ASKED)
-        gr_get_bounded_on_state(get, position, &message->recency);
-    if (message->clock_count == 1)
-        gr_combine_on_clock(get, peer, message->clock_list);
-    if (message->hash_count == GR_PAGES)
-        gr_combine_on_pages(get, peer, message->hash_list);
-    gr_get_note_mark(get, peer, message->marked || message->status != GR_OK);
-    gr_get_on_state(node, call, peer, message->status, message->unverified, &message->record);
+    if (position >= 0 && state->has_recency && get->state[position] == GR_GET_ASKED)
+        gr_get_bounded_on_state(get, position, &state->recency);
+    if (state->clock != NULL)
+        gr_combine_on_clock(get, peer, state->clock);
+    if (state->page_digests != NULL)
+        gr_combine_on_pages(get, peer, state->page_digests);
+    gr_get_note_mark(get, peer, state->marked || message->status != GR_OK);
+    gr_get_on_state(node, call, peer, message->status, state->unverified, &state->record);
 }
 
 void gr_get_on_link_down(struct gr_node *node, struct gr_call *call, uint16_t peer)

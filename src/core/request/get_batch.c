@@ -114,9 +114,9 @@ static void send_batch(struct gr_node *node, struct batch *batch)
     struct gr_message message = {.type = GR_MSG_MATCH,
         .id = batch->call.id,
         .deadline_ms = gr_node_remaining_ms(node, gr_call_end(&batch->call)),
-        .key_list = batch->key,
-        .hash_list = batch->fingerprint,
-        .hash_count = batch->count};
+        .match = {.key_list = batch->key,
+            .fingerprint_list = batch->fingerprint,
+            .key_count = batch->count}};
     if (batch->count == 0 || !gr_node_send(node, batch->peer, &message)) {
         dissolve(node, batch, false);
         return;
@@ -223,7 +223,7 @@ static void confirm(struct gr_node *node, uint16_t peer, uint64_t id)
 void gr_get_batch_on_matched(struct gr_node *node, uint16_t peer, const struct gr_message *message)
 {
     struct batch *batch = gr_call_find(node, GR_CALL_BATCH, message->id);
-    uint64_t matched = message->hash;
+    uint64_t matched = message->matched.bits;
     if (batch != NULL && batch->peer == peer && !batch->link.in) {
         gr_cache_prefetch(node, batch->key, batch->count);
         for (uint32_t i = 0; i < batch->count; i++) {

@@ -34,7 +34,7 @@ void gr_get_repair(struct gr_node *node, struct gr_get *get, uint8_t position)
     struct gr_message message = {.type = GR_MSG_VERIFY,
         .id = get->call.id,
         .key = get->key,
-        .member = node->ring->member[member].id};
+        .verify.member = node->ring->member[member].id};
     if (owner[gives] == node->config.self)
         gr_replica_look_again(node, &get->key, member);
     else

@@ -96,18 +96,15 @@ static const struct gr_keyop_to to_get = {.shown = on_shown, .is_wanted = is_wan
 
 static bool send_read(struct gr_node *node, const struct gr_get *get, uint16_t member, bool bare)
 {
-    struct gr_message read = {
-        .type = GR_MSG_READ,
+    struct gr_message message = {.type = GR_MSG_READ,
         .id = get->call.id,
         .deadline_ms = gr_node_remaining_ms(node, gr_call_end(&get->call)),
         .key = get->key,
-        .bare = bare,
-        .bounded = get->bounded != NULL,
-        .scope = get->options.scope,
-    };
+        .read = {
+            .without_values = bare, .bounded = get->bounded != NULL, .scope = get->options.scope}};
     if (bare && get->summarizes) // get_combine-5
-        read.scope.flags |= GR_SCOPE_SUMMARY;
-    return gr_node_send(node, member, &read);
+        message.read.scope.flags |= GR_SCOPE_SUMMARY;
+    return gr_node_send(node, member, &message);
 }
 
 // get-8. Either answer may be taken for that of a fetch, so values are asked for. The time of the first
@@ -274,14 +271,11 @@ static bool ask_one_for(struct gr_node *node, struct gr_get *get, uint64_t owner
     gr_assert(node->ring->member[member].id != owner); // get-1
     if (member == node->config.self)
         return gr_hint_read(node, owner, &get->key, false, on_own, get->call.id);
-    struct gr_message read = {
-        .type = GR_MSG_READ,
+    struct gr_message read = {.type = GR_MSG_READ,
         .id = get->call.id,
         .deadline_ms = gr_node_remaining_ms(node, gr_call_end(&get->call)),
         .key = get->key,
-        .owed_to = owner,
-        .scope.flags = get->options.scope.flags & GR_SCOPE_CLOCK,
-    };
+        .read = {.owed_to = owner, .scope.flags = get->options.scope.flags & GR_SCOPE_CLOCK}};
     return gr_node_send(node, member, &read);
 }
 

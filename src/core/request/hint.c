@@ -213,13 +213,14 @@ static uint64_t owner_id(const struct gr_node *node, uint32_t partition, uint8_t
 
 static const struct gr_keyop_to to_peer = {.stored = gr_keyop_tell_ack};
 
-static enum gr_err keep(struct gr_node *node, const struct gr_message *delta,
+static enum gr_err keep(struct gr_node *node, const struct gr_message *message,
     const struct gr_keyop_to *to, uint16_t peer, uint64_t call)
 {
+    const struct gr_msg_delta *delta = &message->delta;
     gr_assert(delta->owed_to != node->ring->member[node->config.self].id);
     struct gr_hint hint = {
         .owner = delta->owed_to,
-        .key = delta->key,
+        .key = message->key,
         .dot = delta->dot,
         .since = node->wall,
         .degraded = delta->degraded,
@@ -227,7 +228,7 @@ static enum gr_err keep(struct gr_node *node, const struct gr_message *delta,
     };
     if (node->store != GR_OK)
         return node->store;
-    if (!gr_message_is_sound(delta))
+    if (!gr_delta_is_sound(delta))
         return GR_ERR_INVALID;
     if (gr_replica_lacks_space(node, &delta->record, &GR_RECORD_NOTHING))
         return GR_ERR_NO_SPACE;
@@ -235,14 +236,14 @@ static enum gr_err keep(struct gr_node *node, const struct gr_message *delta,
         return GR_ERR_BUSY;
     if (!has_room(node, gr_hint_bytes(&hint)))
         return GR_ERR_HINTS_FULL;
-    struct gr_keyop *op = gr_keyop_new(node, GR_KEYOP_HINT, &delta->key, 0);
+    struct gr_keyop *op = gr_keyop_new(node, GR_KEYOP_HINT, &message->key, 0);
     if (op == NULL)
         return GR_ERR_BUSY;
     op->to = to;
     op->peer = peer;
-    op->peer_call = delta->id;
+    op->peer_call = message->id;
     op->call = call;
-    op->durable = delta->durable;
+    op->durable = delta->must_sync;
     count_kept(node, &hint);
     gr_assert(node->hint_bytes <= node->config.hint_bytes_max); // hint-3
     emit_kept(node, op,
@@ -382,7 +383,7 @@ void gr_hint_on_ack(struct gr_node *node, struct gr_call *call, const struct gr_
     gr_assert(call->kind == GR_CALL_HINT);
     struct delivery *delivery = (struct delivery *)call;
     bool stored = message->status == GR_OK;
-    if (stored && !message->durable)
+    if (stored && !message->ack.durable)
         return; // another one follows when it is
     bool keeps = !stored || node->store != GR_OK;
     if (!keeps) {
@@ -411,7 +412,7 @@ static void on_own_stored(
 {
     gr_assert(op->kind == GR_KEYOP_DELTA && op->durable); // hint-1
     struct gr_call *delivery = gr_call_find(node, GR_CALL_HINT, op->call);
-    struct gr_message ack = {.type = GR_MSG_ACK, .status = err, .durable = durable};
+    struct gr_message ack = {.type = GR_MSG_ACK, .status = err, .ack.durable = durable};
     if (delivery != NULL)
         gr_hint_on_ack(node, delivery, &ack);
 }
@@ -491,15 +492,15 @@ static void send(struct gr_node *node, const struct gr_hint *hint)
     delivery->bytes = gr_hint_bytes(hint);
     gr_call_account(node, &delivery->call);
     gr_timer_set(&node->timers, &delivery->call.timer, delivery->call.deadline);
-    struct gr_message message = {
-        .type = GR_MSG_DELTA,
+    struct gr_message message = {.type = GR_MSG_DELTA,
         .id = delivery->call.id,
         .deadline_ms = gr_node_remaining_ms(node, delivery->call.deadline),
         .key = hint->key,
-        .record = hint->record,
-        .dot = hint->dot,
-        .durable = true, // durability-2: the hint is forgotten for it
-    };
+        .delta = {
+            .record = hint->record,
+            .dot = hint->dot,
+            .must_sync = true, // durability-2: the hint is forgotten for it
+        }};
     owed->sent++;
     if (owed->place == node->config.self)
         apply_here(node, delivery, hint);
@@ -628,10 +629,11 @@ bool gr_hint_on_done(struct gr_node *node, const struct gr_event *event)
 
 void gr_hint_on_message(struct gr_node *node, uint16_t peer, const struct gr_message *message)
 {
-    gr_assert(message->owed_to != 0);
-    uint32_t partition = gr_ring_partition(node->ring, message->key.slot);
-    int owner = gr_ring_find(node->ring, message->owed_to);
     bool reads = message->type == GR_MSG_READ;
+    uint64_t owed_to = reads ? message->read.owed_to : message->delta.owed_to;
+    gr_assert(owed_to != 0);
+    uint32_t partition = gr_ring_partition(node->ring, message->key.slot);
+    int owner = gr_ring_find(node->ring, owed_to);
     bool owes = owner >= 0 && owner != node->config.self;
     if (reads) // hint-9
         owes = owes && gr_ring_position(node->ring, partition, (uint16_t)owner) >= 0 &&

@@ -86,8 +86,8 @@ enum gr_err gr_hint_show(struct gr_node *node, uint16_t peer, const struct gr_me
 {
     gr_assert(message->type == GR_MSG_READ);
     struct hint_read read = {
-        .bare = message->bare,
-        .wants_dots = message->scope.flags & GR_SCOPE_CLOCK,
+        .bare = message->read.without_values,
+        .wants_dots = message->read.scope.flags & GR_SCOPE_CLOCK,
         .peer = peer,
         .peer_call = message->id,
         .deadline = gr_instant_after(node->arrived, gr_span_ms(message->deadline_ms)),
@@ -96,7 +96,7 @@ enum gr_err gr_hint_show(struct gr_node *node, uint16_t peer, const struct gr_me
         gr_probe(&node->probes, GR_PROBE_MESSAGE_LATE);
         return GR_OK;
     }
-    return start_read(node, message->owed_to, &message->key, read) ? GR_OK : GR_ERR_BUSY;
+    return start_read(node, message->read.owed_to, &message->key, read) ? GR_OK : GR_ERR_BUSY;
 }
 
 // By halves: each may bring an element more, and one after the other would copy all before it.
@@ -130,21 +130,20 @@ static enum gr_err merge_hints(struct gr_node *node, const struct hint_read *rea
 
 static void on_read(struct gr_node *node, struct hint_read *read, const struct gr_event *event)
 {
-    struct gr_message state = {.type = GR_MSG_STATE, .id = read->peer_call, .bare = read->bare};
-    state.status = merge_hints(node, read, event, &state.record);
-    bool has_hints = gr_hint_is_shown(state.status, &state.record);
+    struct gr_message answer = {.type = GR_MSG_STATE, .id = read->peer_call};
+    answer.status = merge_hints(node, read, event, &answer.state.record);
+    bool has_hints = gr_hint_is_shown(answer.status, &answer.state.record);
     // The only owner that answers may have missed a flush.
-    state.floors = node->partition[read->partition].floors;
+    answer.floors = node->partition[read->partition].floors;
     gr_node_foreground(node, read->since);
     struct gr_clock dots = {0};
     for (uint32_t i = 0; i < event->hint_count && has_hints; i++)
         (void)gr_clock_add(&dots, &event->hint[i].dot);
-    state.clock_list = &dots;
-    state.clock_count = read->wants_dots && has_hints;
+    answer.state.clock = read->wants_dots && has_hints ? &dots : NULL;
     if (read->shown != NULL)
-        read->shown(node, read->call, state.status, &state.record, &dots);
+        read->shown(node, read->call, answer.status, &answer.state.record, &dots);
     else if (!gr_instant_reached(node->now, read->deadline))
-        (void)gr_node_send(node, read->peer, &state);
+        (void)gr_node_send(node, read->peer, &answer);
     gr_clock_deinit(&dots);
     gr_hook_memory(read, 0);
 }

@@ -40,12 +40,13 @@ static uint8_t mixture_of(const struct gr_node *node)
 void gr_count_on_message(struct gr_node *node, uint16_t peer, const struct gr_message *message)
 {
     struct gr_message counted = {
-        .type = GR_MSG_COUNTED, .id = message->id, .mixture = mixture_of(node)};
-    for (uint32_t i = 0; i < message->partition_count; i++)
-        if (message->partition_list[i] >= node->ring->partitions)
+        .type = GR_MSG_COUNTED, .id = message->id, .counted.mixture = mixture_of(node)};
+    for (uint32_t i = 0; i < message->count.partition_count; i++)
+        if (message->count.partition_list[i] >= node->ring->partitions)
             counted.status = GR_ERR_INVALID;
     if (counted.status == GR_OK)
-        counted.count = count_partitions(node, message->partition_list, message->partition_count);
+        counted.counted.keys =
+            count_partitions(node, message->count.partition_list, message->count.partition_count);
     (void)gr_node_send(node, peer, &counted);
 }
 
@@ -127,14 +128,14 @@ static bool ask_all(struct gr_node *node, struct count *count)
     uint16_t *list = gr_arena_array(&node->scratch, uint16_t, node->ring->partitions);
     for (uint16_t m = 0; m < count->members; m++) {
         struct gr_message question = {
-            .type = GR_MSG_COUNT, .id = count->call.id, .partition_list = list};
+            .type = GR_MSG_COUNT, .id = count->call.id, .count.partition_list = list};
         for (uint32_t p = 0; p < node->ring->partitions; p++)
             if (counter[p] == m)
-                list[question.partition_count++] = (uint16_t)p;
+                list[question.count.partition_count++] = (uint16_t)p;
         count->member[m] = count->member[m] == AVOIDED ? AVOIDED : UNASKED;
         if (m == node->config.self) {
-            count->keys += count_partitions(node, list, question.partition_count);
-        } else if (question.partition_count > 0) {
+            count->keys += count_partitions(node, list, question.count.partition_count);
+        } else if (question.count.partition_count > 0) {
             bool is_sent = gr_node_send(node, m, &question);
             gr_assert(is_sent); // its link is up
             count->member[m] = ASKED;
@@ -178,8 +179,8 @@ void gr_count_on_counted(
     }
     gr_assert(count->waiting > 0);
     count->member[member] = UNASKED;
-    count->keys += message->count;
-    count->mixture |= message->mixture;
+    count->keys += message->counted.keys;
+    count->mixture |= message->counted.mixture;
     if (--count->waiting == 0)
         answer(node, count, GR_OK);
 }

@@ -91,31 +91,29 @@ static const struct gr_entry *without_flushed(
 static void on_read(struct gr_node *node, const struct gr_page *read, const struct gr_event *event)
 {
     gr_assert(read->call != 0 || read->peer != node->config.self);
-    struct gr_message page = {
-        .type = GR_MSG_PAGE,
+    struct gr_message answer = {.type = GR_MSG_PAGE,
         .id = read->peer_call,
         .status = event->status,
-        .unverified = gr_unverified(node, read->partition),
-        .bare = true,
-        .skipped = event->skipped,
-        .context = event->context,
-        .entry = event->entry,
-        .entry_count = event->entry_count,
-        .cursor = event->cursor,
         .floors = node->partition[read->partition].floors,
-    };
+        .page = {.keys = {.fill = event->context,
+                     .entry = event->entry,
+                     .entry_count = event->entry_count,
+                     .end = event->cursor},
+            .unverified = gr_unverified(node, read->partition),
+            .has_skipped = true,
+            .skipped = event->skipped}};
     if (read->before_purge || node->partition[read->partition].unswept)
-        page.entry = without_flushed(node, read->partition, event);
+        answer.page.keys.entry = without_flushed(node, read->partition, event);
     if (read->call == 0) {
-        (void)gr_node_send(node, read->peer, &page);
+        (void)gr_node_send(node, read->peer, &answer);
         return;
     }
     struct gr_call *call = gr_call_find(node, GR_CALL_SCAN, read->call);
     if (call != NULL)
-        gr_keys_on_page(node, call, node->config.self, &page);
+        gr_keys_on_page(node, call, node->config.self, &answer);
 }
 
-static void read_page(struct gr_node *node, struct gr_page want, const struct gr_message *scan)
+static void read_page(struct gr_node *node, struct gr_page want, const struct gr_msg_scan *scan)
 {
     gr_assert(scan->partition < node->ring->partitions);
     want.on_read = on_read;
@@ -132,14 +130,14 @@ void gr_keys_on_message(struct gr_node *node, uint16_t peer, const struct gr_mes
 {
     gr_assert(message->type == GR_MSG_SCAN);
     struct gr_message refusal = {.type = GR_MSG_PAGE, .id = message->id, .status = GR_ERR_BUSY};
-    if (message->partition >= node->ring->partitions || message->limit > LIMIT_MAX)
+    if (message->scan.partition >= node->ring->partitions || message->scan.limit > LIMIT_MAX)
         refusal.status = GR_ERR_INVALID;
-    else if (!gr_holder_shows(node, message->partition))
+    else if (!gr_holder_shows(node, message->scan.partition))
         refusal.status = GR_ERR_NOT_OWNER;
-    else if (node->partition[message->partition].damage != NULL)
+    else if (node->partition[message->scan.partition].damage != NULL)
         refusal.status = GR_ERR_CORRUPT;
     else if (node->pages.count < node->config.calls_max) {
-        read_page(node, (struct gr_page){.peer = peer, .peer_call = message->id}, message);
+        read_page(node, (struct gr_page){.peer = peer, .peer_call = message->id}, &message->scan);
         return;
     }
     (void)gr_node_send(node, peer, &refusal);
@@ -375,17 +373,15 @@ static bool ask(struct gr_node *node, struct gr_keys *scan, uint8_t position)
         (own && (node->partition[scan->partition].damage != NULL ||
                     !gr_holder_shows(node, scan->partition))))
         return false; // what is missing here is unknown, not absent
-    struct gr_message message = {
-        .type = GR_MSG_SCAN,
+    struct gr_message message = {.type = GR_MSG_SCAN,
         .id = scan->call.id,
         .deadline_ms = gr_node_remaining_ms(node, scan->call.deadline),
-        .partition = scan->partition,
-        .cursor = scan->cursor,
-        .limit = scan->limit,
-        .listing = scan->listing,
-    };
+        .scan = {.partition = scan->partition,
+            .cursor = scan->cursor,
+            .limit = scan->limit,
+            .listing = scan->listing}};
     if (own)
-        read_page(node, (struct gr_page){.call = scan->call.id}, &message);
+        read_page(node, (struct gr_page){.call = scan->call.id}, &message.scan);
     return own || gr_node_send(node, member, &message);
 }
 
@@ -474,28 +470,28 @@ void gr_keys_on_page(
     int position = gr_preference_position(&scan->list, member);
     if (!is_awaited(scan, position))
         return;
+    const struct gr_key_page *keys = &message->page.keys;
     struct page *page = &scan->page[position];
     gr_cursor partition_end = (gr_cursor)gr_ring_first_slot(node->ring, scan->partition + 1) << 38;
-    if (message->status != GR_OK || message->cursor <= scan->cursor ||
-        message->cursor > partition_end) {
+    if (message->status != GR_OK || keys->end <= scan->cursor || keys->end > partition_end) {
         page->state = FAILED;
         ask_more(node, scan);
         return;
     }
-    struct gr_entry *entry = gr_arena_array(&call->arena, struct gr_entry, message->entry_count);
-    for (uint32_t i = 0; i < message->entry_count; i++)
+    struct gr_entry *entry = gr_arena_array(&call->arena, struct gr_entry, keys->entry_count);
+    for (uint32_t i = 0; i < keys->entry_count; i++)
         entry[i] = (struct gr_entry){
-            .key = gr_key_copy(&call->arena, &message->entry[i].key),
-            .record = gr_record_copy(&call->arena, &message->entry[i].record, true),
+            .key = gr_key_copy(&call->arena, &keys->entry[i].key),
+            .record = gr_record_copy(&call->arena, &keys->entry[i].record, true),
         };
     *page = (struct page){
         .state = ANSWERED,
-        .unverified = message->unverified,
+        .unverified = message->page.unverified,
         .entry = entry,
-        .count = message->entry_count,
-        .fill = gr_context_copy(&call->arena, &message->context),
-        .end = message->cursor,
-        .skipped = message->bare ? message->skipped : (struct gr_skipped){0},
+        .count = keys->entry_count,
+        .fill = gr_context_copy(&call->arena, &keys->fill),
+        .end = keys->end,
+        .skipped = message->page.has_skipped ? message->page.skipped : (struct gr_skipped){0},
     };
     gr_call_account(node, call);
     if (gr_need_met(&scan->need, positions(scan, ANSWERED)))

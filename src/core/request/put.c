@@ -475,8 +475,8 @@ void gr_put_on_drawn(struct gr_node *node, uint16_t peer, const struct gr_messag
     struct gr_put *put = find(node, message->id);
     int position = put == NULL ? -1 : awaited(put, peer);
     if (position < 0) {
-        if (message->status == GR_OK && message->shown.size == 0) // else it is counted there
-            gr_compose_send_unused(node, put, &message->key, &message->dot);
+        if (message->status == GR_OK && message->drawn.shown.size == 0) // else it is counted there
+            gr_compose_send_unused(node, put, &message->key, &message->drawn.dot);
         return;
     }
     put->awaited &= (uint8_t)~(1u << position);
@@ -488,19 +488,20 @@ void gr_put_on_drawn(struct gr_node *node, uint16_t peer, const struct gr_messag
         return;
     }
     if (put->add == GR_ADD_TICKET) {
-        put->dot = message->dot;
+        put->dot = message->drawn.dot;
         finish(node, put, GR_DONE, GR_OK, 0);
         return;
     }
-    node->partition[put->partition].doubtful |= message->doubtful; // absence-10
-    struct gr_drawn drawn = {.dot = message->dot,
-        .seen = message->context,
-        .above = message->above,
-        .shares = message->record};
+    node->partition[put->partition].doubtful |= message->drawn.doubtful; // absence-10
+    struct gr_drawn drawn = {.dot = message->drawn.dot,
+        .seen = message->drawn.context,
+        .above = message->drawn.above,
+        .shares = message->drawn.record};
     if (adds(put))
-        put->shown = gr_arena_copy(&put->call.arena, message->shown);
-    struct gr_record delta = adds(put) ? gr_record_copy(&put->call.arena, &message->record, false)
-                                       : gr_compose(node, put, &drawn);
+        put->shown = gr_arena_copy(&put->call.arena, message->drawn.shown);
+    struct gr_record delta = adds(put)
+                                 ? gr_record_copy(&put->call.arena, &message->drawn.record, false)
+                                 : gr_compose(node, put, &drawn);
     gr_sloppy_start(node, put, put->list.n, &drawn.dot, &delta);
 }
 

@@ -404,7 +404,7 @@ void gr_sloppy_on_own_vote(struct gr_node *node, struct gr_put *put, bool durabl
 void gr_sloppy_on_ack(
     struct gr_node *node, struct gr_put *put, uint16_t peer, const struct gr_message *message)
 {
-    on_answer(node, put, peer, message->status, message->durable);
+    on_answer(node, put, peer, message->status, message->ack.durable);
 }
 
 // The seat for a peer that has not been asked, or -1. A fallback node prefers a seat of its site.

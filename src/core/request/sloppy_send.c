@@ -16,21 +16,22 @@ static void on_kept_here(
     if (put->inside)
         put->refused = err;
     else
-        gr_sloppy_on_ack(
-            node, put, node->config.self, &(struct gr_message){.status = err, .durable = durable});
+        gr_sloppy_on_ack(node, put, node->config.self,
+            &(struct gr_message){.type = GR_MSG_ACK, .status = err, .ack.durable = durable});
 }
 
 static const struct gr_keyop_to to_here = {.stored = on_kept_here};
 
 bool gr_sloppy_give(
-    struct gr_node *node, struct gr_put *put, uint16_t member, struct gr_message *delta)
+    struct gr_node *node, struct gr_put *put, uint16_t member, struct gr_message *message)
 {
     if (member != node->config.self)
-        return gr_node_send(node, member, delta);
+        return gr_node_send(node, member, message);
     put->inside = true;
     put->refused = GR_OK;
-    enum gr_err err = delta->owed_to != 0 ? gr_hint_keep(node, delta, &to_here, delta->id)
-                                          : gr_replica_take(node, delta, &to_here, delta->id);
+    enum gr_err err = message->delta.owed_to != 0
+                          ? gr_hint_keep(node, message, &to_here, message->id)
+                          : gr_replica_take(node, message, &to_here, message->id);
     put->inside = false;
     return err == GR_OK && put->refused == GR_OK;
 }
@@ -59,26 +60,25 @@ static bool send_delta(struct gr_node *node, struct gr_put *put, uint16_t member
         member == owner || (member == put->list.voter[position] && !put->seat[position].voter_left);
     bool commit = node->config.durability == GR_DURABILITY_COMMIT; // durability-4
     bool buffered = node->config.durability == GR_DURABILITY_BUFFERED;
-    struct gr_message message = {
-        .type = GR_MSG_DELTA,
+    struct gr_message message = {.type = GR_MSG_DELTA,
         .id = put->call.id,
         .deadline_ms = gr_node_remaining_ms(node, put->call.deadline),
         .key = put->key,
-        .record = put->delta,
-        .dot = put->dot,
-        // With buffered durability, one copy is synced: this node's, or else that of the first seat.
-        .durable = put->write.dw > 0 || commit ||
-                   (buffered && position == (gr_sloppy_has_own(put) ? put->own : 0) &&
-                       GR_RULE(node, NOBODY_SYNCS)),
-        .doubtful = node->partition[put->partition].doubtful, // absence-10
-        .owed_to = of_list ? 0 : node->ring->member[owner].id,
-        .degraded = put->write.degraded,
-        .relay_list = relay,
-        .relay_count = relay_count,
-    };
-    message.bare = may_omit && omits_values(put) && of_list && member != node->config.self;
-    if (message.bare)
-        message.record = gr_record_copy(&node->scratch, &put->delta, true);
+        .delta = {.record = put->delta,
+            .dot = put
+                ->dot, // With buffered durability, one copy is synced: this node's, or else that of the first seat.
+            .must_sync = put->write.dw > 0 || commit ||
+                         (buffered && position == (gr_sloppy_has_own(put) ? put->own : 0) &&
+                             GR_RULE(node, NOBODY_SYNCS)),
+            .doubtful = node->partition[put->partition].doubtful, // absence-10
+            .owed_to = of_list ? 0 : node->ring->member[owner].id,
+            .degraded = put->write.degraded,
+            .relay_list = relay,
+            .relay_count = relay_count}};
+    message.delta.without_values =
+        may_omit && omits_values(put) && of_list && member != node->config.self;
+    if (message.delta.without_values)
+        message.delta.record = gr_record_copy(&node->scratch, &put->delta, true);
     return gr_sloppy_give(node, put, member, &message);
 }
 
@@ -175,16 +175,14 @@ void gr_sloppy_add_hint(
     if ((keeper->keeps >> position & 1) || keeper->member == put->list.member[position])
         return;
     keeper->keeps |= (uint8_t)(1U << position);
-    struct gr_message message = {
-        .type = GR_MSG_DELTA,
+    struct gr_message message = {.type = GR_MSG_DELTA,
         .id = gr_node_id(node), // no call's: the acknowledgement is not waited for
         .deadline_ms = gr_node_remaining_ms(node, put->call.deadline),
         .key = put->key,
-        .record = put->delta,
-        .dot = put->dot,
-        .degraded = put->write.degraded,
-        .owed_to = node->ring->member[put->list.member[position]].id,
-    };
+        .delta = {.record = put->delta,
+            .dot = put->dot,
+            .degraded = put->write.degraded,
+            .owed_to = node->ring->member[put->list.member[position]].id}};
     if (gr_sloppy_give(node, put, keeper->member, &message))
         gr_probe(&node->probes, GR_PROBE_PUT_KEPT_TOO);
 }

@@ -20,7 +20,7 @@ static inline bool gr_sloppy_has_own(const struct gr_put *put)
 
 // `member` may be this node.
 bool gr_sloppy_give(
-    struct gr_node *node, struct gr_put *put, uint16_t member, struct gr_message *delta);
+    struct gr_node *node, struct gr_put *put, uint16_t member, struct gr_message *message);
 // Sends the write for one seat. `member` forwards it to the nodes in `relay`.
 bool gr_sloppy_send(struct gr_node *node, struct gr_put *put, uint16_t member, uint8_t position);
 // Sends the write to a node that has not been asked, and records that in the seat.

@@ -42,9 +42,9 @@ static void send_floors(struct gr_node *node)
         for (uint8_t i = 0; i < node->ring->n; i++)
             (void)gr_node_send(node, gr_ring_owners(node->ring, p)[i],
                 &(struct gr_message){.type = GR_MSG_BALLOT,
-                    .partition = p,
-                    .ballot = &(struct gr_ballot){.kind = GR_BALLOT_CONFIRM},
-                    .floors = node->partition[p].floors});
+                    .floors = node->partition[p].floors,
+                    .ballot = {.partition = p,
+                        .request = &(struct gr_ballot){.kind = GR_BALLOT_CONFIRM}}});
     }
 }
 

@@ -110,7 +110,7 @@ static void note_synced(struct gr_node *node, struct delivery *delivery, uint16_
 void gr_delivery_on_ack(
     struct gr_node *node, struct gr_call *call, uint16_t peer, const struct gr_message *message)
 {
-    if (message->status == GR_OK && message->durable)
+    if (message->status == GR_OK && message->ack.durable)
         note_synced(node, (struct delivery *)call, peer);
 }
 
@@ -174,11 +174,11 @@ static void send(struct gr_node *node, struct gr_term *term, struct delivery *de
         .id = delivery->call.id,
         .deadline_ms =
             gr_node_remaining_ms(node, gr_instant_after(node->now, gr_term_patience(node, term))),
-        .durable = true,
-        .doubtful = node->partition[term->partition].doubtful, // absence-10
         .key = write->key,
-        .record = write->delta,
-        .dot = {GR_STRICT_ACTOR, write->number}};
+        .delta = {.must_sync = true,
+            .doubtful = node->partition[term->partition].doubtful, // absence-10
+            .record = write->delta,
+            .dot = {GR_STRICT_ACTOR, write->number}}};
     bool spares_low = is_first && !gr_term_lacks_space(node, term);
     for (uint8_t i = 0; i < 2 * list.n; i++) {
         uint16_t member = i < list.n ? list.voter[i] : list.member[i - list.n];

@@ -22,8 +22,9 @@ struct gr_elector *gr_elector_of(const struct gr_node *node, struct gr_term *ter
 void gr_elector_ask(struct gr_node *node, const struct gr_term *term, uint16_t member, uint64_t id,
     const struct gr_ballot *ballot)
 {
-    struct gr_message message = {
-        .type = GR_MSG_BALLOT, .id = id, .partition = term->partition, .ballot = ballot};
+    struct gr_message message = {.type = GR_MSG_BALLOT,
+        .id = id,
+        .ballot = {.partition = term->partition, .request = ballot}};
     if (member == node->config.self)
         gr_voter_vote(node, member, &message, GR_OK, gr_electors_on_vote);
     else
@@ -45,12 +46,12 @@ static void take_promise(struct gr_node *node, struct gr_term *term, struct gr_e
 
 void gr_electors_on_vote(struct gr_node *node, uint16_t peer, const struct gr_message *message)
 {
-    bool is_known = node->strict != NULL && message->partition < node->ring->partitions;
-    struct gr_term *term = is_known ? node->strict->partition[message->partition].term : NULL;
+    bool is_known = node->strict != NULL && message->vote.partition < node->ring->partitions;
+    struct gr_term *term = is_known ? node->strict->partition[message->vote.partition].term : NULL;
     if (term == NULL)
         return;
     struct gr_elector *elector = gr_elector_of(node, term, peer);
-    const struct gr_vote_reply *vote = message->vote;
+    const struct gr_vote_reply *vote = message->vote.reply;
     enum gr_err status = message->status;
     elector->vote.is_low = vote->is_low; // Most rounds end before their last vote.
     if (message->id == 0 || (message->id != term->question && message->id != term->round))
@@ -60,7 +61,7 @@ void gr_electors_on_vote(struct gr_node *node, uint16_t peer, const struct gr_me
         gr_reach_alive(node, peer);
     }
     gr_term_wake(node, term, 0);
-    struct gr_strict_partition *at = &node->strict->partition[message->partition];
+    struct gr_strict_partition *at = &node->strict->partition[message->vote.partition];
     at->highest_epoch = GR_MAX(at->highest_epoch, vote->promised.number);
     term->is_opposed |= status == GR_ERR_NOT_COORDINATOR;
     elector->is_busy = status == GR_ERR_KEY_LOCKED;

@@ -176,8 +176,8 @@ static void send_vote(struct gr_node *node, uint16_t member, const struct gr_mes
 
 void gr_term_on_ballot(struct gr_node *node, uint16_t peer, const struct gr_message *message)
 {
-    const struct gr_ballot *ballot = message->ballot;
-    struct gr_term *term = gr_strict_of(node, message->partition)->term;
+    const struct gr_ballot *ballot = message->ballot.request;
+    struct gr_term *term = gr_strict_of(node, message->ballot.partition)->term;
     enum gr_err status =
         ballot->kind == GR_BALLOT_POLL ? judge_bid(node, term, peer, ballot->bid) : GR_OK;
     gr_voter_vote(node, peer, message, status, send_vote);

@@ -163,15 +163,15 @@ void gr_upkeep_on_accept_loss(struct gr_node *node)
     for (uint16_t m = 0; m < node->ring->member_count; m++)
         if (m != node->config.self)
             (void)gr_node_send(
-                node, m, &(struct gr_message){.type = GR_MSG_BALLOT, .ballot = &ballot});
+                node, m, &(struct gr_message){.type = GR_MSG_BALLOT, .ballot.request = &ballot});
     accept_loss(node);
 }
 
 void gr_upkeep_on_ballot(struct gr_node *node, uint16_t peer, const struct gr_message *message)
 {
-    if (message->ballot->kind == GR_BALLOT_ACCEPT_LOSS)
+    if (message->ballot.request->kind == GR_BALLOT_ACCEPT_LOSS)
         accept_loss(node);
-    else if (message->partition < node->ring->partitions)
+    else if (message->ballot.partition < node->ring->partitions)
         gr_term_on_ballot(node, peer, message);
 }
 

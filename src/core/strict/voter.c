@@ -167,8 +167,7 @@ static void send_answer(struct gr_node *node, const struct answer *answer, enum 
         &(struct gr_message){.type = GR_MSG_VOTE,
             .id = answer->id,
             .status = status,
-            .partition = answer->partition,
-            .vote = &vote});
+            .vote = {.partition = answer->partition, .reply = &vote}});
 }
 
 // voter-2.
@@ -203,12 +202,12 @@ static void take(struct gr_node *node, uint32_t partition, const struct gr_ballo
 void gr_voter_vote(struct gr_node *node, uint16_t member, const struct gr_message *message,
     enum gr_err status, gr_vote_taker *tell)
 {
-    const struct gr_ballot *ballot = message->ballot;
-    const struct gr_strict_partition *at = gr_strict_of(node, message->partition);
+    const struct gr_ballot *ballot = message->ballot.request;
+    const struct gr_strict_partition *at = gr_strict_of(node, message->ballot.partition);
     struct answer answer = {.tell = tell,
         .id = message->id,
         .epoch = ballot->epoch,
-        .partition = message->partition,
+        .partition = message->ballot.partition,
         .member = member,
         .kind = ballot->kind};
     bool changes = ballot->kind == GR_BALLOT_PREPARE || ballot->kind == GR_BALLOT_PROPOSE;
@@ -218,7 +217,7 @@ void gr_voter_vote(struct gr_node *node, uint16_t member, const struct gr_messag
         send_answer(node, &answer, status);
         return;
     }
-    take(node, message->partition, ballot);
+    take(node, message->ballot.partition, ballot);
     answer.write = at->written;
     if (answer.write <= node->synced || !GR_RULE(node, STRICT_VOTE_UNSYNCED)) {
         send_answer(node, &answer, GR_OK);

@@ -24,7 +24,7 @@ enum {
     READ_SCOPE = 2, // follows
     READ_BOUNDED = 4,
     STATUS_BOUNDED = 64,       // added to the status of a STATE: its recency follows
-    STATUS_UNVERIFIED = 128,   // added to the status of a STATE or a PAGE
+    STATUS_FLAG = 128,         // added to a status; see status_flag
     BODY_BYTES_MIN = 2,        // version, type
     TYPE_FLOORS = 128,         // added to a type: floors follow its fields
     TYPE_TALK = 255,           // in place of a message's
@@ -46,29 +46,29 @@ static uint32_t checksum_of(struct gr_bytes body)
 
 // ---- a write on its way to replicas ----------------------------------------------------------
 
-static void write_relay(struct gr_field_out *out, const struct gr_message *m)
+static void write_relay(struct gr_field_out *out, const struct gr_msg_delta *delta)
 {
-    gr_write_varint(out->writer, m->asked_by);
-    gr_assert(m->relay_count < GR_REPLICAS_MAX);
-    gr_write_u8(out->writer, (uint8_t)m->relay_count);
-    for (uint32_t i = 0; i < m->relay_count; i++)
-        gr_write_varint(out->writer, m->relay_list[i]);
+    gr_write_varint(out->writer, delta->asked_by);
+    gr_assert(delta->relay_count < GR_REPLICAS_MAX);
+    gr_write_u8(out->writer, (uint8_t)delta->relay_count);
+    for (uint32_t i = 0; i < delta->relay_count; i++)
+        gr_write_varint(out->writer, delta->relay_list[i]);
 }
 
-static void read_relay(struct gr_field_in *in, struct gr_message *m)
+static void read_relay(struct gr_field_in *in, struct gr_msg_delta *delta)
 {
-    m->asked_by = gr_field_read_varint(in, GR_MEMBER_ID_MAX);
-    m->relay_count = gr_field_read_u8(in, GR_REPLICAS_MAX - 1);
-    if ((m->owed_to != 0) + (m->asked_by != 0) + (m->relay_count != 0) > 1)
+    delta->asked_by = gr_field_read_varint(in, GR_MEMBER_ID_MAX);
+    delta->relay_count = gr_field_read_u8(in, GR_REPLICAS_MAX - 1);
+    if ((delta->owed_to != 0) + (delta->asked_by != 0) + (delta->relay_count != 0) > 1)
         gr_reader_fail(&in->reader);
     uint64_t *list =
-        m->relay_count > 0 ? gr_arena_array(in->arena, uint64_t, m->relay_count) : NULL;
-    for (uint32_t i = 0; i < m->relay_count; i++) {
+        delta->relay_count > 0 ? gr_arena_array(in->arena, uint64_t, delta->relay_count) : NULL;
+    for (uint32_t i = 0; i < delta->relay_count; i++) {
         list[i] = gr_field_read_varint(in, GR_MEMBER_ID_MAX);
         if (list[i] == 0)
             gr_reader_fail(&in->reader);
     }
-    m->relay_list = list;
+    delta->relay_list = list;
 }
 
 // It stands where a record would begin, and no record begins so.
@@ -105,49 +105,54 @@ enum { DELTA_DURABLE = 1, DELTA_DOUBTFUL = 2, DELTA_DEGRADED = 4, DELTA_BARE = 8
 
 GR_FRAME_WRITE(delta)
 {
-    gr_write_varint(out->writer, m->owed_to);
-    gr_write_u8(out->writer, (m->durable ? DELTA_DURABLE : 0) | (m->doubtful ? DELTA_DOUBTFUL : 0) |
-                                 (m->degraded ? DELTA_DEGRADED : 0) | (m->bare ? DELTA_BARE : 0));
-    write_relay(out, m);
-    gr_field_write_dot(out, &m->dot);
-    gr_frame_write_piece(out, m, &m->record);
+    const struct gr_msg_delta *delta = &m->delta;
+    gr_write_varint(out->writer, delta->owed_to);
+    gr_write_u8(out->writer,
+        (delta->must_sync ? DELTA_DURABLE : 0) | (delta->doubtful ? DELTA_DOUBTFUL : 0) |
+            (delta->degraded ? DELTA_DEGRADED : 0) | (delta->without_values ? DELTA_BARE : 0));
+    write_relay(out, delta);
+    gr_field_write_dot(out, &delta->dot);
+    gr_frame_write_piece(out, m, &delta->record);
 }
 
 GR_FRAME_READ(delta)
 {
-    m->owed_to = gr_field_read_varint(in, GR_MEMBER_ID_MAX);
+    struct gr_msg_delta *delta = &m->delta;
+    delta->owed_to = gr_field_read_varint(in, GR_MEMBER_ID_MAX);
     uint8_t flags = gr_field_read_u8(in, 2 * DELTA_BARE - 1);
-    m->bare = flags & DELTA_BARE;
-    m->degraded = flags & DELTA_DEGRADED;
-    m->durable = flags & DELTA_DURABLE;
-    m->doubtful = flags & DELTA_DOUBTFUL;
-    read_relay(in, m);
-    m->dot = gr_field_read_dot(in);
-    m->record =
-        m->bare ? gr_field_read_record(in, GR_FIELD_VALUES_ANY) : gr_frame_read_piece(in, m);
-    in->reader.bad |= m->bare && (m->owed_to != 0 || m->record.folder != NULL);
+    delta->without_values = flags & DELTA_BARE;
+    delta->degraded = flags & DELTA_DEGRADED;
+    delta->must_sync = flags & DELTA_DURABLE;
+    delta->doubtful = flags & DELTA_DOUBTFUL;
+    read_relay(in, delta);
+    delta->dot = gr_field_read_dot(in);
+    delta->record = delta->without_values ? gr_field_read_record(in, GR_FIELD_VALUES_ANY)
+                                          : gr_frame_read_piece(in, m);
+    in->reader.bad |=
+        delta->without_values && (delta->owed_to != 0 || delta->record.folder != NULL);
 }
 
 // ---- a key that is asked for -------------------------------------------------------------------
 
 GR_FRAME_WRITE(read)
 {
-    bool scope = !gr_scope_is_empty(&m->scope);
-    gr_write_u8(out->writer, (uint8_t)((m->bare ? READ_BARE : 0) | (scope ? READ_SCOPE : 0) |
-                                       (m->bounded ? READ_BOUNDED : 0)));
-    gr_write_varint(out->writer, m->owed_to);
+    bool scope = !gr_scope_is_empty(&m->read.scope);
+    gr_write_u8(
+        out->writer, (uint8_t)((m->read.without_values ? READ_BARE : 0) | (scope ? READ_SCOPE : 0) |
+                               (m->read.bounded ? READ_BOUNDED : 0)));
+    gr_write_varint(out->writer, m->read.owed_to);
     if (scope)
-        gr_field_write_scope(out, &m->scope);
+        gr_field_write_scope(out, &m->read.scope);
 }
 
 GR_FRAME_READ(read)
 {
     uint8_t flags = gr_field_read_u8(in, READ_BARE | READ_SCOPE | READ_BOUNDED);
-    m->bounded = flags & READ_BOUNDED;
-    m->bare = flags & READ_BARE;
-    m->owed_to = gr_field_read_varint(in, GR_MEMBER_ID_MAX);
+    m->read.bounded = flags & READ_BOUNDED;
+    m->read.without_values = flags & READ_BARE;
+    m->read.owed_to = gr_field_read_varint(in, GR_MEMBER_ID_MAX);
     if (flags & READ_SCOPE)
-        m->scope = gr_field_read_scope(in);
+        m->read.scope = gr_field_read_scope(in);
 }
 
 // It stands where a record would begin, and no record begins so.
@@ -155,25 +160,25 @@ enum { STATE_CLOCK = (1 << 21) - 3, STATE_PAGES = STATE_CLOCK - 1, STATE_MARKED 
 
 GR_FRAME_WRITE(state)
 {
-    if (m->marked)
+    if (m->state.marked)
         gr_write_varint(out->writer, STATE_MARKED);
-    if (m->clock_count > 0) {
+    if (m->state.clock != NULL) {
         gr_write_varint(out->writer, STATE_CLOCK);
-        gr_field_write_clock(out, m->clock_list);
-    } else if (m->hash_count == GR_PAGES) {
+        gr_field_write_clock(out, m->state.clock);
+    } else if (m->state.page_digests != NULL) {
         gr_write_varint(out->writer, STATE_PAGES);
         for (uint32_t page = 0; page < GR_PAGES; page++)
-            gr_write_u64(out->writer, m->hash_list[page]);
+            gr_write_u64(out->writer, m->state.page_digests[page]);
     }
-    gr_field_write_record(out, &m->record, false);
+    gr_field_write_record(out, &m->state.record, false);
 }
 
 GR_FRAME_READ(state)
 {
     struct gr_reader ahead = in->reader;
     uint64_t mark = gr_read_varint(&ahead);
-    m->marked = mark == STATE_MARKED;
-    if (m->marked) {
+    m->state.marked = mark == STATE_MARKED;
+    if (m->state.marked) {
         in->reader = ahead;
         mark = gr_read_varint(&ahead);
     }
@@ -182,17 +187,15 @@ GR_FRAME_READ(state)
         in->reader = ahead;
         for (uint32_t page = 0; page < GR_PAGES; page++)
             digest[page] = gr_read_u64(&in->reader);
-        m->hash_list = digest;
-        m->hash_count = GR_PAGES;
+        m->state.page_digests = digest;
     } else if (mark == STATE_CLOCK) {
         struct gr_clock *clock = gr_arena_array(in->arena, struct gr_clock, 1);
         in->reader = ahead;
         *clock = gr_field_read_clock(in);
-        m->clock_list = clock;
-        m->clock_count = 1;
+        m->state.clock = clock;
     }
     in->parts = true;
-    m->record = gr_field_read_record(in, GR_FIELD_VALUES_ANY);
+    m->state.record = gr_field_read_record(in, GR_FIELD_VALUES_ANY);
 }
 
 // ---- counting --------------------------------------------------------------------------------
@@ -217,100 +220,98 @@ enum { ACK_DURABLE = 1, ACK_REPORT = 2 };
 
 GR_FRAME_WRITE(ack)
 {
-    gr_write_u8(out->writer, m->durable | (m->record.count > 0 ? ACK_REPORT : 0));
-    if (m->record.count > 0)
-        gr_field_write_record(out, &m->record, false);
+    gr_write_u8(out->writer, m->ack.durable | (m->ack.report.count > 0 ? ACK_REPORT : 0));
+    if (m->ack.report.count > 0)
+        gr_field_write_record(out, &m->ack.report, false);
 }
 
 GR_FRAME_READ(ack)
 {
     uint8_t flags = gr_field_read_u8(in, ACK_DURABLE | ACK_REPORT);
-    m->durable = flags & ACK_DURABLE;
+    m->ack.durable = flags & ACK_DURABLE;
     if (!(flags & ACK_REPORT))
         return;
-    m->record = gr_field_read_record(in, GR_FIELD_VALUES_ALL);
-    in->reader.bad |= m->record.count == 0;
+    m->ack.report = gr_field_read_record(in, GR_FIELD_VALUES_ALL);
+    in->reader.bad |= m->ack.report.count == 0;
 }
 
 GR_FRAME_WRITE(repair)
 {
-    gr_field_write_record(out, &m->record, false);
+    gr_field_write_record(out, &m->repair.record, false);
 }
 
 GR_FRAME_READ(repair)
 {
-    m->record = gr_field_read_record(in, GR_FIELD_VALUES_ALL);
+    m->repair.record = gr_field_read_record(in, GR_FIELD_VALUES_ALL);
 }
 
-GR_FRAME_WRITE(scan)
+GR_FRAME_WRITE(count)
 {
-    if (m->type == GR_MSG_SCAN)
-        gr_frame_write_listing(out, &m->listing);
-    gr_write_varint(out->writer, m->partition);
-    gr_write_varint(out->writer, m->cursor);
-    gr_write_varint(out->writer, m->limit);
+    gr_frame_write_partitions(out, m->count.partition_list, m->count.partition_count);
 }
 
-GR_FRAME_READ(scan)
+GR_FRAME_READ(count)
 {
-    if (m->type == GR_MSG_SCAN)
-        gr_frame_read_listing(in, &m->listing);
-    m->partition = (uint32_t)gr_field_read_varint(in, GR_PARTITIONS_MAX - 1);
-    m->cursor = gr_field_read_varint(in, GR_CURSOR_END);
-    m->limit = (uint32_t)gr_field_read_varint(in, UINT32_MAX);
+    m->count.partition_list = gr_frame_read_partitions(in, &m->count.partition_count);
 }
 
 GR_FRAME_WRITE(counted)
 {
-    write_count(out, m->count);
-    gr_write_u8(out->writer, m->mixture);
+    write_count(out, m->counted.keys);
+    gr_write_u8(out->writer, m->counted.mixture);
 }
 
 GR_FRAME_READ(counted)
 {
-    m->count = read_count(in);
-    m->mixture = gr_read_u8(&in->reader);
+    m->counted.keys = read_count(in);
+    m->counted.mixture = gr_read_u8(&in->reader);
 }
 
-GR_FRAME_WRITE(nothing)
-{
-    (void)out;
-    (void)m;
-}
-
-GR_FRAME_READ(nothing)
-{
-    (void)in;
-    (void)m;
-}
+#define EMPTY_CODEC(name)                                                                          \
+    GR_FRAME_WRITE(name)                                                                           \
+    {                                                                                              \
+        (void)out, (void)m;                                                                        \
+    }                                                                                              \
+    GR_FRAME_READ(name)                                                                            \
+    {                                                                                              \
+        (void)in, (void)m;                                                                         \
+    }
+EMPTY_CODEC(joined)
+EMPTY_CODEC(floor)
+EMPTY_CODEC(unlock)
+EMPTY_CODEC(end)
+EMPTY_CODEC(trim)
 
 // ---- all types -------------------------------------------------------------------------------
 
 enum prefix { PREFIX_NONE, PREFIX_STATUS, PREFIX_KEY, PREFIX_STATUS_KEY };
 
-#define CODEC(symbol, number, name, since, handler, codec, prefix)                                 \
-    [number] = {gr_frame_write_##codec, gr_frame_read_##codec, PREFIX_##prefix},
+#define CODEC(symbol, number, name, fields, prefix, ...)                                           \
+    [number] = {gr_frame_write_##name, gr_frame_read_##name, PREFIX_##prefix},
 static const struct codec {
     void (*write)(struct gr_field_out *out, const struct gr_message *m);
     void (*read)(struct gr_field_in *in, struct gr_message *m);
     enum prefix prefix;
 } codecs[GR_MSG_TYPE_COUNT] = {GR_MESSAGE_TABLE(CODEC)};
 
-static bool shows_state(enum gr_message_type type)
+// The field that STATUS_FLAG stands for, or NULL if the type has none.
+static bool *status_flag(struct gr_message *m)
 {
-    return type == GR_MSG_STATE || type == GR_MSG_PAGE;
+    return m->type == GR_MSG_STATE   ? &m->state.unverified
+           : m->type == GR_MSG_PAGE  ? &m->page.unverified
+           : m->type == GR_MSG_DRAWN ? &m->drawn.doubtful
+                                     : NULL;
 }
 
 static void write_status(struct gr_field_out *out, const struct gr_message *m)
 {
     static_assert((int)GR_ERR_COUNT <= (int)STATUS_BOUNDED, "flags are added to a status");
-    bool bounded = m->bounded && m->type == GR_MSG_STATE;
-    gr_write_u8(out->writer,
-        (uint8_t)(m->status | (m->unverified && shows_state(m->type) ? STATUS_UNVERIFIED : 0) |
-                  (m->doubtful && m->type == GR_MSG_DRAWN ? STATUS_UNVERIFIED : 0) |
-                  (bounded ? STATUS_BOUNDED : 0)));
+    const bool *flag = status_flag((struct gr_message *)m);
+    bool bounded = m->type == GR_MSG_STATE && m->state.has_recency;
+    gr_write_u8(out->writer, (uint8_t)(m->status | (flag != NULL && *flag ? STATUS_FLAG : 0) |
+                                       (bounded ? STATUS_BOUNDED : 0)));
     if (bounded)
-        gr_frame_write_recency(out, &m->recency);
+        gr_frame_write_recency(out, &m->state.recency);
 }
 
 static void write_fields(struct gr_field_out *out, const struct gr_message *m)
@@ -326,13 +327,15 @@ static void write_fields(struct gr_field_out *out, const struct gr_message *m)
 static void read_status(struct gr_field_in *in, struct gr_message *m)
 {
     uint8_t status = gr_read_u8(&in->reader);
-    m->unverified = (status & STATUS_UNVERIFIED) && shows_state(m->type);
-    m->doubtful = (status & STATUS_UNVERIFIED) && m->type == GR_MSG_DRAWN;
-    status -= m->unverified || m->doubtful ? STATUS_UNVERIFIED : 0;
+    bool *flag = status_flag(m);
+    if ((status & STATUS_FLAG) && flag != NULL) {
+        status -= STATUS_FLAG;
+        *flag = true;
+    }
     if ((status & STATUS_BOUNDED) && m->type == GR_MSG_STATE) {
         status -= STATUS_BOUNDED;
-        m->bounded = true;
-        m->recency = gr_frame_read_recency(in);
+        m->state.has_recency = true;
+        m->state.recency = gr_frame_read_recency(in);
     }
     if (status < GR_ERR_COUNT)
         m->status = (enum gr_err)status;

@@ -24,9 +24,9 @@ static const struct gr_strict_state *read_state(struct gr_field_in *in)
 
 GR_FRAME_WRITE(ballot)
 {
-    const struct gr_ballot *ballot = m->ballot;
+    const struct gr_ballot *ballot = m->ballot.request;
     gr_assert((ballot->kind == GR_BALLOT_PROPOSE) == (ballot->state != NULL));
-    gr_write_varint(out->writer, m->partition);
+    gr_write_varint(out->writer, m->ballot.partition);
     gr_write_u8(out->writer, (uint8_t)ballot->kind);
     gr_write_u8(out->writer, (uint8_t)ballot->bid);
     if (ballot->state != NULL)
@@ -38,8 +38,8 @@ GR_FRAME_WRITE(ballot)
 GR_FRAME_READ(ballot)
 {
     struct gr_ballot *ballot = gr_arena_new(in->arena, struct gr_ballot);
-    m->ballot = ballot;
-    m->partition = (uint32_t)gr_field_read_varint(in, GR_PARTITIONS_MAX - 1);
+    m->ballot.request = ballot;
+    m->ballot.partition = (uint32_t)gr_field_read_varint(in, GR_PARTITIONS_MAX - 1);
     ballot->kind = (enum gr_ballot_kind)gr_field_read_u8(in, GR_BALLOT_ACCEPT_LOSS);
     ballot->bid = (enum gr_bid)gr_field_read_u8(in, GR_BID_NEEDED);
     ballot->state = ballot->kind == GR_BALLOT_PROPOSE ? read_state(in) : NULL;
@@ -48,10 +48,10 @@ GR_FRAME_READ(ballot)
 
 GR_FRAME_WRITE(vote)
 {
-    const struct gr_vote_reply *vote = m->vote;
+    const struct gr_vote_reply *vote = m->vote.reply;
     const struct gr_replica_summary *replica = &vote->replica;
     struct gr_writer *w = out->writer;
-    gr_write_varint(w, m->partition);
+    gr_write_varint(w, m->vote.partition);
     gr_write_u8(w, (uint8_t)(vote->reaches_coordinator * REACHES | vote->is_low * IS_LOW |
                              vote->is_volatile * IS_VOLATILE | replica->exists * EXISTS |
                              replica->is_lacking * IS_LACKING | (vote->state != NULL) * HAS_STATE));
@@ -68,8 +68,8 @@ GR_FRAME_WRITE(vote)
 GR_FRAME_READ(vote)
 {
     struct gr_vote_reply *vote = gr_arena_new(in->arena, struct gr_vote_reply);
-    m->vote = vote;
-    m->partition = (uint32_t)gr_field_read_varint(in, GR_PARTITIONS_MAX - 1);
+    m->vote.reply = vote;
+    m->vote.partition = (uint32_t)gr_field_read_varint(in, GR_PARTITIONS_MAX - 1);
     uint8_t flags = gr_field_read_u8(in, 2 * HAS_STATE - 1);
     vote->reaches_coordinator = flags & REACHES;
     vote->is_low = flags & IS_LOW;
@@ -87,10 +87,10 @@ GR_FRAME_READ(vote)
 
 GR_FRAME_WRITE(floor_if)
 {
-    gr_write_u64(out->writer, m->hash);
+    gr_write_u64(out->writer, m->floor_if.patterns);
 }
 
 GR_FRAME_READ(floor_if)
 {
-    m->hash = gr_read_u64(&in->reader);
+    m->floor_if.patterns = gr_read_u64(&in->reader);
 }

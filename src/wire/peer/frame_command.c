@@ -490,115 +490,125 @@ GR_FRAME_READ(result)
 
 GR_FRAME_WRITE(match)
 {
-    gr_assert(m->hash_count > 0 && m->hash_count <= GR_MATCH_KEYS_MAX);
-    gr_write_u8(out->writer, (uint8_t)m->hash_count);
-    for (uint32_t i = 0; i < m->hash_count; i++) {
-        gr_field_write_key(out, &m->key_list[i]);
-        gr_write_u64(out->writer, m->hash_list[i]);
+    gr_assert(m->match.key_count > 0 && m->match.key_count <= GR_MATCH_KEYS_MAX);
+    gr_write_u8(out->writer, (uint8_t)m->match.key_count);
+    for (uint32_t i = 0; i < m->match.key_count; i++) {
+        gr_field_write_key(out, &m->match.key_list[i]);
+        gr_write_u64(out->writer, m->match.fingerprint_list[i]);
     }
 }
 
 GR_FRAME_READ(match)
 {
-    m->hash_count = gr_field_read_u8(in, GR_MATCH_KEYS_MAX);
-    require(in, m->hash_count > 0);
-    struct gr_key *key = gr_arena_array(in->arena, struct gr_key, m->hash_count);
-    uint64_t *fingerprint = gr_arena_array(in->arena, uint64_t, m->hash_count);
-    for (uint32_t i = 0; i < m->hash_count; i++) {
+    m->match.key_count = gr_field_read_u8(in, GR_MATCH_KEYS_MAX);
+    require(in, m->match.key_count > 0);
+    struct gr_key *key = gr_arena_array(in->arena, struct gr_key, m->match.key_count);
+    uint64_t *fingerprint = gr_arena_array(in->arena, uint64_t, m->match.key_count);
+    for (uint32_t i = 0; i < m->match.key_count; i++) {
         key[i] = gr_field_read_key(in);
         fingerprint[i] = gr_read_u64(&in->reader);
     }
-    m->key_list = key;
-    m->hash_list = fingerprint;
+    m->match.key_list = key;
+    m->match.fingerprint_list = fingerprint;
 }
 
 GR_FRAME_WRITE(matched)
 {
-    gr_write_u64(out->writer, m->hash);
+    gr_write_u64(out->writer, m->matched.bits);
 }
 
 GR_FRAME_READ(matched)
 {
-    m->hash = gr_read_u64(&in->reader);
+    m->matched.bits = gr_read_u64(&in->reader);
 }
 
 // ---- ACKED, PING and PONG --------------------------------------------------------------------
 
 GR_FRAME_WRITE(acked)
 {
-    gr_write_varint(out->writer, m->ticket);
-    gr_write_u8(out->writer, m->acks);
-    gr_write_u8(out->writer, m->durable_acks);
+    gr_write_varint(out->writer, m->acked.ticket);
+    gr_write_u8(out->writer, m->acked.acks);
+    gr_write_u8(out->writer, m->acked.durable_acks);
 }
 
 GR_FRAME_READ(acked)
 {
-    m->ticket = gr_read_varint(&in->reader);
-    m->acks = gr_field_read_u8(in, GR_REPLICAS_MAX);
-    m->durable_acks = gr_field_read_u8(in, m->acks);
+    m->acked.ticket = gr_read_varint(&in->reader);
+    m->acked.acks = gr_field_read_u8(in, GR_REPLICAS_MAX);
+    m->acked.durable_acks = gr_field_read_u8(in, m->acked.acks);
 }
 
 GR_FRAME_WRITE(ping)
 {
-    gr_write_u8(out->writer, m->draining);
+    gr_write_u8(out->writer, m->ping.draining);
 }
 
 GR_FRAME_READ(ping)
 {
-    m->draining = gr_field_read_u8(in, 1);
+    m->ping.draining = gr_field_read_u8(in, 1);
+}
+
+GR_FRAME_WRITE(pong)
+{
+    gr_write_u8(out->writer, m->pong.confirms_draining);
+}
+
+GR_FRAME_READ(pong)
+{
+    m->pong.confirms_draining = gr_field_read_u8(in, 1);
 }
 
 // ---- CLAIM, BID and CLAIMED --------------------------------------------------------------------
 
 GR_FRAME_WRITE(claim)
 {
-    gr_write_u64(out->writer, m->ticket);
+    gr_write_u64(out->writer, m->claim.ticket);
 }
 
 GR_FRAME_READ(claim)
 {
-    m->ticket = gr_read_u64(&in->reader);
+    m->claim.ticket = gr_read_u64(&in->reader);
 }
 
-static void write_members(struct gr_field_out *out, const struct gr_message *m)
+static void write_members(struct gr_field_out *out, const uint64_t *id, uint32_t count)
 {
-    gr_assert(m->hash_count <= UINT8_MAX);
-    gr_write_u8(out->writer, (uint8_t)m->hash_count);
-    for (uint32_t i = 0; i < m->hash_count; i++)
-        gr_write_u64(out->writer, m->hash_list[i]);
+    gr_assert(count <= UINT8_MAX);
+    gr_write_u8(out->writer, (uint8_t)count);
+    for (uint32_t i = 0; i < count; i++)
+        gr_write_u64(out->writer, id[i]);
 }
 
-static void read_members(struct gr_field_in *in, struct gr_message *m)
+static const uint64_t *read_members(struct gr_field_in *in, uint32_t *ret_count)
 {
-    m->hash_count = gr_read_u8(&in->reader);
-    uint64_t *id = gr_arena_array(in->arena, uint64_t, m->hash_count);
-    for (uint32_t i = 0; i < m->hash_count; i++)
+    *ret_count = gr_read_u8(&in->reader);
+    uint64_t *id = gr_arena_array(in->arena, uint64_t, *ret_count);
+    for (uint32_t i = 0; i < *ret_count; i++)
         id[i] = gr_read_u64(&in->reader);
-    m->hash_list = id;
+    return id;
 }
 
 GR_FRAME_WRITE(bid)
 {
-    gr_write_u64(out->writer, m->ticket);
-    write_members(out, m);
+    gr_write_u64(out->writer, m->bid.ticket);
+    write_members(out, m->bid.avoided_list, m->bid.avoided_count);
 }
 
 GR_FRAME_READ(bid)
 {
-    m->ticket = gr_read_u64(&in->reader);
-    read_members(in, m);
+    m->bid.ticket = gr_read_u64(&in->reader);
+    m->bid.avoided_list = read_members(in, &m->bid.avoided_count);
 }
 
 GR_FRAME_WRITE(claimed)
 {
-    gr_write_u8(out->writer, m->bare);
-    gr_write_u32(out->writer, m->idle_ms);
+    gr_write_u8(out->writer, m->claimed.is_idle);
+    gr_write_u32(out->writer, m->claimed.idle_ms);
 }
 
 GR_FRAME_READ(claimed)
 {
-    m->bare = gr_field_read_u8(in, 1);
-    m->idle_ms = gr_read_u32(&in->reader);
+    m->claimed.is_idle = gr_field_read_u8(in, 1);
+    m->claimed.idle_ms = gr_read_u32(&in->reader);
 }
 
 // ---- CHECK and CHECKED -------------------------------------------------------------------------
@@ -607,7 +617,7 @@ GR_FRAME_WRITE(check)
 {
     gr_assert(m->check.is_demoted || !m->check.is_overdue);
     gr_write_u8(out->writer, (uint8_t)(m->check.is_demoted + m->check.is_overdue));
-    write_members(out, m);
+    write_members(out, m->check.late_list, m->check.late_count);
 }
 
 GR_FRAME_READ(check)
@@ -615,15 +625,15 @@ GR_FRAME_READ(check)
     uint8_t verdict = gr_field_read_u8(in, 2);
     m->check.is_demoted = verdict >= 1;
     m->check.is_overdue = verdict == 2;
-    read_members(in, m);
+    m->check.late_list = read_members(in, &m->check.late_count);
 }
 
 GR_FRAME_WRITE(checked)
 {
-    gr_write_u32(out->writer, m->check.store_us);
+    gr_write_u32(out->writer, m->checked.store_us);
 }
 
 GR_FRAME_READ(checked)
 {
-    m->check.store_us = gr_read_u32(&in->reader);
+    m->checked.store_us = gr_read_u32(&in->reader);
 }

@@ -81,20 +81,20 @@ GR_FRAME_WRITE(drawn)
 {
     if (m->status != GR_OK)
         return;
-    gr_field_write_dot(out, &m->dot);
-    gr_write_u64(out->writer, m->above);
-    gr_field_write_context(out, &m->context);
-    gr_field_write_record(out, &m->record, false);
-    gr_write_block(out->writer, m->shown);
+    gr_field_write_dot(out, &m->drawn.dot);
+    gr_write_u64(out->writer, m->drawn.above);
+    gr_field_write_context(out, &m->drawn.context);
+    gr_field_write_record(out, &m->drawn.record, false);
+    gr_write_block(out->writer, m->drawn.shown);
 }
 
 GR_FRAME_READ(drawn)
 {
     if (m->status != GR_OK)
         return;
-    m->dot = gr_field_read_dot(in);
-    m->above = gr_read_u64(&in->reader);
-    m->context = gr_field_read_context(in);
-    m->record = gr_field_read_record(in, GR_FIELD_VALUES_ALL);
-    m->shown = gr_read_block(&in->reader, GR_NUMBER_TEXT_BYTES);
+    m->drawn.dot = gr_field_read_dot(in);
+    m->drawn.above = gr_read_u64(&in->reader);
+    m->drawn.context = gr_field_read_context(in);
+    m->drawn.record = gr_field_read_record(in, GR_FIELD_VALUES_ALL);
+    m->drawn.shown = gr_read_block(&in->reader, GR_NUMBER_TEXT_BYTES);
 }

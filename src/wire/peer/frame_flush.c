@@ -8,32 +8,30 @@ enum { FLOOR_BYTES_MIN = 6 }; // partition, bucket, a clock with one row
 
 GR_FRAME_WRITE(books)
 {
-    gr_write_u8(out->writer, m->bare);
+    gr_write_u8(out->writer, m->books.of_hints);
 }
 
 GR_FRAME_READ(books)
 {
-    m->bare = gr_field_read_u8(in, 1);
+    m->books.of_hints = gr_field_read_u8(in, 1);
 }
 
 GR_FRAME_WRITE(booked)
 {
-    gr_assert(m->clock_count == m->partition_count);
-    gr_write_u8(out->writer, m->bare);
-    gr_frame_write_partitions(out, m);
-    for (uint32_t i = 0; i < m->clock_count; i++)
-        gr_field_write_clock(out, &m->clock_list[i]);
+    gr_write_u8(out->writer, m->booked.of_hints);
+    gr_frame_write_partitions(out, m->booked.partition_list, m->booked.partition_count);
+    for (uint32_t i = 0; i < m->booked.partition_count; i++)
+        gr_field_write_clock(out, &m->booked.clock_list[i]);
 }
 
 GR_FRAME_READ(booked)
 {
-    m->bare = gr_field_read_u8(in, 1);
-    gr_frame_read_partitions(in, m);
-    struct gr_clock *clock = gr_arena_array(in->arena, struct gr_clock, m->partition_count);
-    for (uint32_t i = 0; i < m->partition_count; i++)
+    m->booked.of_hints = gr_field_read_u8(in, 1);
+    m->booked.partition_list = gr_frame_read_partitions(in, &m->booked.partition_count);
+    struct gr_clock *clock = gr_arena_array(in->arena, struct gr_clock, m->booked.partition_count);
+    for (uint32_t i = 0; i < m->booked.partition_count; i++)
         clock[i] = gr_field_read_clock(in);
-    m->clock_list = clock;
-    m->clock_count = m->partition_count;
+    m->booked.clock_list = clock;
 }
 
 void gr_frame_write_floors(struct gr_field_out *out, const struct gr_floors *floors)

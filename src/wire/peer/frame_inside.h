@@ -5,15 +5,19 @@
 #include "wire/field.h"
 #include "wire/peer/frame.h"
 
-// A codec of core/message_table.h is a pair of these. It has the fields behind the status and the key.
+// Each message of core/message_table.h has a pair of these, for the fields behind its prefix.
 #define GR_FRAME_WRITE(codec)                                                                      \
     void gr_frame_write_##codec(struct gr_field_out *out, const struct gr_message *m)
 #define GR_FRAME_READ(codec)                                                                       \
     void gr_frame_read_##codec(struct gr_field_in *in, struct gr_message *m)
-#define GR_FRAME_CODEC(symbol, number, name, since, handler, codec, prefix)                        \
-    GR_FRAME_WRITE(codec);                                                                         \
-    GR_FRAME_READ(codec);
+#define GR_FRAME_CODEC(symbol, number, name, ...)                                                  \
+    GR_FRAME_WRITE(name);                                                                          \
+    GR_FRAME_READ(name);
 GR_MESSAGE_TABLE(GR_FRAME_CODEC)
+
+// frame_entropy.c: a list of partitions.
+void gr_frame_write_partitions(struct gr_field_out *out, const uint16_t *list, uint32_t count);
+const uint16_t *gr_frame_read_partitions(struct gr_field_in *in, uint32_t *ret_count);
 
 // frame_lag.c: the recency of a STATE.
 void gr_frame_write_recency(struct gr_field_out *out, const struct gr_recency *recency);
@@ -27,8 +31,5 @@ struct gr_floors gr_frame_read_floors(struct gr_field_in *in);
 void gr_frame_write_piece(
     struct gr_field_out *out, const struct gr_message *m, const struct gr_record *write);
 struct gr_record gr_frame_read_piece(struct gr_field_in *in, struct gr_message *m);
-
-void gr_frame_write_listing(struct gr_field_out *out, const struct gr_listing *listing);
-void gr_frame_read_listing(struct gr_field_in *in, struct gr_listing *ret);
 
 #endif

@@ -5,44 +5,42 @@
 
 GR_FRAME_WRITE(poll)
 {
-    gr_write_u64(out->writer, m->ring);
-    gr_write_u64(out->writer, m->hash);
+    gr_write_u64(out->writer, m->poll.ring);
+    gr_write_u64(out->writer, m->poll.hash);
 }
 
 GR_FRAME_READ(poll)
 {
-    m->ring = gr_read_u64(&in->reader);
-    m->hash = gr_read_u64(&in->reader);
+    m->poll.ring = gr_read_u64(&in->reader);
+    m->poll.hash = gr_read_u64(&in->reader);
 }
 
 GR_FRAME_WRITE(polled)
 {
-    gr_write_u8(out->writer, m->bare);
-    if (m->bare)
+    gr_write_u8(out->writer, m->polled.is_equal);
+    if (m->polled.is_equal)
         return;
-    gr_assert(m->clock_count == m->partition_count && m->hash_count == m->partition_count);
-    gr_frame_write_partitions(out, m);
-    for (uint32_t i = 0; i < m->partition_count; i++) {
-        gr_field_write_clock(out, &m->clock_list[i]);
-        gr_write_varint(out->writer, m->hash_list[i]);
+    gr_frame_write_partitions(out, m->polled.partition_list, m->polled.partition_count);
+    for (uint32_t i = 0; i < m->polled.partition_count; i++) {
+        gr_field_write_clock(out, &m->polled.clock_list[i]);
+        gr_write_varint(out->writer, m->polled.floor_hash_list[i]);
     }
 }
 
 GR_FRAME_READ(polled)
 {
-    m->bare = gr_field_read_u8(in, 1);
-    if (m->bare)
+    m->polled.is_equal = gr_field_read_u8(in, 1);
+    if (m->polled.is_equal)
         return;
-    gr_frame_read_partitions(in, m);
-    struct gr_clock *clock = gr_arena_array(in->arena, struct gr_clock, m->partition_count);
-    uint64_t *hash = gr_arena_array(in->arena, uint64_t, m->partition_count);
-    for (uint32_t i = 0; i < m->partition_count; i++) {
+    m->polled.partition_list = gr_frame_read_partitions(in, &m->polled.partition_count);
+    struct gr_clock *clock = gr_arena_array(in->arena, struct gr_clock, m->polled.partition_count);
+    uint64_t *hash = gr_arena_array(in->arena, uint64_t, m->polled.partition_count);
+    for (uint32_t i = 0; i < m->polled.partition_count; i++) {
         clock[i] = gr_field_read_clock(in);
         hash[i] = gr_read_varint(&in->reader);
     }
-    m->clock_list = clock;
-    m->hash_list = hash;
-    m->clock_count = m->hash_count = m->partition_count;
+    m->polled.clock_list = clock;
+    m->polled.floor_hash_list = hash;
 }
 
 // The lag is sent as nanoseconds plus one. 0 means unknown.

@@ -1,4 +1,4 @@
-// Encoding and decoding of a page of keys, in PAGE and DUMPED, and of its filter. The rules of frame.c apply.
+// Encoding and decoding of a page of keys, and of the requests for one. The rules of frame.c apply.
 //
 // Owns nothing.
 #include "wire/peer/frame_inside.h"
@@ -24,59 +24,105 @@ static void write_text(struct gr_field_out *out, struct gr_bytes text)
     gr_write_bytes(out->writer, text);
 }
 
-void gr_frame_write_listing(struct gr_field_out *out, const struct gr_listing *listing)
+GR_FRAME_WRITE(scan)
 {
+    const struct gr_msg_scan *scan = &m->scan;
     gr_write_varint(out->writer, LISTING);
-    gr_write_u8(out->writer, listing->summarizes);
-    write_text(out, listing->bucket);
-    write_text(out, listing->pattern);
+    gr_write_u8(out->writer, scan->listing.summarizes);
+    write_text(out, scan->listing.bucket);
+    write_text(out, scan->listing.pattern);
+    gr_write_varint(out->writer, scan->partition);
+    gr_write_varint(out->writer, scan->cursor);
+    gr_write_varint(out->writer, scan->limit);
 }
 
-void gr_frame_read_listing(struct gr_field_in *in, struct gr_listing *ret)
+GR_FRAME_READ(scan)
 {
+    struct gr_msg_scan *scan = &m->scan;
     if (!read_mark(in))
         gr_reader_fail(&in->reader);
-    ret->summarizes = gr_field_read_u8(in, 1);
-    ret->bucket = gr_read_bytes(&in->reader, gr_field_read_varint(in, GR_BUCKET_BYTES_MAX));
-    ret->pattern = gr_read_bytes(&in->reader, gr_field_read_varint(in, GR_PATTERN_BYTES_MAX));
+    scan->listing.summarizes = gr_field_read_u8(in, 1);
+    scan->listing.bucket =
+        gr_read_bytes(&in->reader, gr_field_read_varint(in, GR_BUCKET_BYTES_MAX));
+    scan->listing.pattern =
+        gr_read_bytes(&in->reader, gr_field_read_varint(in, GR_PATTERN_BYTES_MAX));
+    scan->partition = (uint32_t)gr_field_read_varint(in, GR_PARTITIONS_MAX - 1);
+    scan->cursor = gr_field_read_varint(in, GR_CURSOR_END);
+    scan->limit = (uint32_t)gr_field_read_varint(in, UINT32_MAX);
+}
+
+// Its third field is a limit, which no node uses.
+GR_FRAME_WRITE(dump)
+{
+    gr_write_varint(out->writer, m->dump.partition);
+    gr_write_varint(out->writer, m->dump.cursor);
+    gr_write_varint(out->writer, 0);
+}
+
+GR_FRAME_READ(dump)
+{
+    m->dump.partition = (uint32_t)gr_field_read_varint(in, GR_PARTITIONS_MAX - 1);
+    m->dump.cursor = gr_field_read_varint(in, GR_CURSOR_END);
+    (void)gr_field_read_varint(in, UINT32_MAX);
+}
+
+static void write_keys(struct gr_field_out *out, const struct gr_key_page *page)
+{
+    gr_field_write_context(out, &page->fill);
+    gr_write_varint(out->writer, page->end);
+    gr_field_spend(out, page->entry_count);
+    gr_write_varint(out->writer, page->entry_count);
+    for (uint32_t i = 0; i < page->entry_count && !out->writer->bad; i++) {
+        gr_field_write_key(out, &page->entry[i].key);
+        gr_field_write_record(out, &page->entry[i].record, false);
+    }
+}
+
+static void read_keys(struct gr_field_in *in, bool allows_summaries, struct gr_key_page *ret)
+{
+    ret->fill = gr_field_read_context(in);
+    ret->end = gr_field_read_varint(in, GR_CURSOR_END);
+    ret->entry_count = gr_field_read_count(in, ENTRY_BYTES_MIN);
+    if (ret->entry_count == 0)
+        return;
+    struct gr_entry *entry = gr_arena_array(in->arena, struct gr_entry, ret->entry_count);
+    for (uint32_t i = 0; i < ret->entry_count && !in->reader.bad; i++) {
+        entry[i].key = gr_field_read_key(in);
+        in->parts = true;
+        entry[i].record = gr_field_read_record(in, GR_FIELD_VALUES_ANY);
+        if (!allows_summaries && gr_listing_is_summary(&entry[i].record))
+            gr_reader_fail(&in->reader);
+    }
+    ret->entry = entry;
 }
 
 GR_FRAME_WRITE(page)
 {
-    if (m->bare) {
+    if (m->page.has_skipped) {
         gr_write_varint(out->writer, LISTING);
-        gr_write_varint(out->writer, m->skipped.keys);
-        gr_write_varint(out->writer, m->skipped.unmatched);
+        gr_write_varint(out->writer, m->page.skipped.keys);
+        gr_write_varint(out->writer, m->page.skipped.unmatched);
     }
-    gr_field_write_context(out, &m->context);
-    gr_write_varint(out->writer, m->cursor);
-    gr_field_spend(out, m->entry_count);
-    gr_write_varint(out->writer, m->entry_count);
-    for (uint32_t i = 0; i < m->entry_count && !out->writer->bad; i++) {
-        gr_field_write_key(out, &m->entry[i].key);
-        gr_field_write_record(out, &m->entry[i].record, false);
-    }
+    write_keys(out, &m->page.keys);
 }
 
 GR_FRAME_READ(page)
 {
-    m->bare = m->type == GR_MSG_PAGE && read_mark(in);
-    if (m->bare) {
-        m->skipped.keys = (uint32_t)gr_field_read_varint(in, GR_FRAME_ITEMS_MAX);
-        m->skipped.unmatched = (uint32_t)gr_field_read_varint(in, m->skipped.keys);
+    struct gr_msg_page *page = &m->page;
+    page->has_skipped = read_mark(in);
+    if (page->has_skipped) {
+        page->skipped.keys = (uint32_t)gr_field_read_varint(in, GR_FRAME_ITEMS_MAX);
+        page->skipped.unmatched = (uint32_t)gr_field_read_varint(in, page->skipped.keys);
     }
-    m->context = gr_field_read_context(in);
-    m->cursor = gr_field_read_varint(in, GR_CURSOR_END);
-    m->entry_count = gr_field_read_count(in, ENTRY_BYTES_MIN);
-    if (m->entry_count == 0)
-        return;
-    struct gr_entry *entry = gr_arena_array(in->arena, struct gr_entry, m->entry_count);
-    for (uint32_t i = 0; i < m->entry_count && !in->reader.bad; i++) {
-        entry[i].key = gr_field_read_key(in);
-        in->parts = true;
-        entry[i].record = gr_field_read_record(in, GR_FIELD_VALUES_ANY);
-        if (!m->bare && gr_listing_is_summary(&entry[i].record))
-            gr_reader_fail(&in->reader);
-    }
-    m->entry = entry;
+    read_keys(in, page->has_skipped, &page->keys);
+}
+
+GR_FRAME_WRITE(dumped)
+{
+    write_keys(out, &m->dumped);
+}
+
+GR_FRAME_READ(dumped)
+{
+    read_keys(in, false, &m->dumped);
 }
