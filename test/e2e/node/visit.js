@@ -4,7 +4,6 @@ const fs = require("node:fs");
 const express = require("express");
 const session = require("express-session");
 const { rateLimit } = require("express-rate-limit");
-const { RedisStore: Sessions } = require("connect-redis");
 const { RedisStore: Hits } = require("rate-limit-redis");
 const { RateLimiterRedis } = require("rate-limiter-flexible");
 const { createKeyv } = require("@keyv/redis");
@@ -15,6 +14,7 @@ const url = `redis://127.0.0.1:${process.argv[2]}`;
 const visit = Number(process.argv[3]);
 
 async function withExpress() {
+  const { RedisStore: Sessions } = await import("connect-redis"); // It has no CommonJS entry point.
   const client = await createClient({ url: `${url}/12` }).connect();
   const hits = new Hits({ sendCommand: (...words) => client.sendCommand(words) });
   const app = express();
