@@ -13,7 +13,7 @@ jobs:
     runs-on: ubuntu-latest
     timeout-minutes: 90
     container:
-      image: debian:12
+      image: gcc:16-bookworm # Debian 12
       # Some suites mount small file systems and create network namespaces. Without privileges, they skip those cases.
       options: --init --privileged
     steps:
@@ -26,6 +26,9 @@ jobs:
         with:
           fetch-depth: 0 # The upgrade suites and the linters need the history.
           persist-credentials: false
+      - uses: actions/setup-node@v4
+        with:
+          node-version: 26
       - name: Run all tests
         run: .ci/run
       - name: Keep the logs of failed tests

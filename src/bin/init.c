@@ -188,8 +188,8 @@ int gr_verb_cluster_init(const struct gr_options *options, int argc, char **argv
     code = find_cluster(&cluster);
     if (code == GR_EXIT_OK && existed) {
         printf("The cluster file %s exists; nothing was changed.\n", path);
-        for (uint16_t i = 0; i < cluster.member_count;
-            i++) // the image's entry point reads these lines
+        // The image's entry point reads these lines.
+        for (uint16_t i = 0; i < cluster.member_count; i++)
             printf("  member %s %s\n", cluster.member[i].name, cluster.member[i].peer);
     }
     gr_cluster_deinit(&cluster);

@@ -149,7 +149,9 @@ static int64_t parse(const struct gr_param *param, const char *text)
     case GR_PARAM_BOOLEAN:
         return parse_boolean(text);
     case GR_PARAM_CHOICE:
-        return position_of(param->choices, text);
+        return position_of(param->choices, text) < 0 && parse_boolean(text) == 0
+                   ? position_of(param->choices, "off")
+                   : position_of(param->choices, text);
     case GR_PARAM_REPLICAS:
     case GR_PARAM_QUORUM:
         return parse_quorum(text);

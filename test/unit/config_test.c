@@ -351,6 +351,15 @@ static void test_retired_frame_version(void **state)
     }
 }
 
+static void test_words_for_off(void **state)
+{
+    (void)state;
+    assert_int_equal(read_text("tls = No\n"), GR_OK);
+    assert_true(gr_config_is(&config, GR_SETTING_TLS, "off"));
+    assert_int_equal(read_text("tls = yes\n"), GR_ERR_INVALID);
+    assert_int_equal(read_text("engine = no\n"), GR_ERR_INVALID);
+}
+
 // What Kubernetes and Docker write there for a service called gramme, or gramme-peer.
 static void test_strange_variables(void **state)
 {
@@ -438,6 +447,7 @@ int main(void)
         cmocka_unit_test(test_environment),
         cmocka_unit_test(test_strange_variables),
         cmocka_unit_test(test_retired_frame_version),
+        cmocka_unit_test(test_words_for_off),
         cmocka_unit_test(test_flags),
         cmocka_unit_test(test_rising_order),
     };

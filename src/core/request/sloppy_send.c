@@ -65,8 +65,8 @@ static bool send_delta(struct gr_node *node, struct gr_put *put, uint16_t member
         .deadline_ms = gr_node_remaining_ms(node, put->call.deadline),
         .key = put->key,
         .delta = {.record = put->delta,
-            .dot = put
-                ->dot, // With buffered durability, one copy is synced: this node's, or else that of the first seat.
+            .dot = put->dot,
+            // With buffered durability, one copy is synced: this node's, or else that of the first seat.
             .must_sync = put->write.dw > 0 || commit ||
                          (buffered && position == (gr_sloppy_has_own(put) ? put->own : 0) &&
                              GR_RULE(node, NOBODY_SYNCS)),
