@@ -342,12 +342,12 @@ static void test_retired_frame_version(void **state)
     assert_int_equal(read_text("frame_version = 3\n"), GR_ERR_INVALID);
     expect_why("no longer supported");
     assert_int_equal(read_text("frame_version = 8\n"), GR_OK);
-    static const char *const never[] = {"9", "-3", "3.5", "new"};
+    static const char *const never[] = {"10", "-3", "3.5", "new"};
     for (size_t i = 0; i < GR_COUNT(never); i++) {
         assert_int_equal(
             gr_config_set(&config, "frame_version", never[i], "--frame-version", why, sizeof(why)),
             GR_ERR_INVALID);
-        expect_why("an integer from 8 to 8");
+        expect_why("an integer from 8 to 9");
     }
 }
 

@@ -152,7 +152,7 @@ static void test_inspected(void **state)
     assert_true(held.store_id == id);
     gr_datadir_close(&held);
     static const char *const strange[][2] = {{"format = 1\n", "has the old format 1"},
-        {"format = 7\n", "has format 7"}, {"format = 2\n", "Corruption detected"}};
+        {"format = 8\n", "has format 8"}, {"format = 2\n", "Corruption detected"}};
     for (size_t i = 0; i < GR_COUNT(strange); i++) {
         write_text("IDENTITY", strange[i][0]);
         assert_int_equal(
@@ -221,9 +221,9 @@ static void test_what_is_not_ours(void **state)
     write_text("other", "precious");
     assert_int_equal(open_as(&cluster, "n1", "rocksdb", &datadir), GR_ERR_INVALID);
     expect_why("contains other but no IDENTITY");
-    write_text("IDENTITY", "format = 7\nshape = round\n");
+    write_text("IDENTITY", "format = 8\nshape = round\n");
     assert_int_equal(open_as(&cluster, "n1", "rocksdb", &datadir), GR_ERR_FORMAT);
-    expect_why("has format 7");
+    expect_why("has format 8");
     write_text("IDENTITY", "format = 1\nshape = round\n");
     assert_int_equal(open_as(&cluster, "n1", "rocksdb", &datadir), GR_ERR_FORMAT);
     expect_why("has the old format 1");

@@ -6,6 +6,6 @@
 #ifndef GR_CORE_DATA_SPOKEN_H
 #define GR_CORE_DATA_SPOKEN_H
 
-enum { GR_SPOKEN_OLDEST = 8, GR_SPOKEN_NEWEST = 8 };
+enum { GR_SPOKEN_OLDEST = 8, GR_SPOKEN_NEWEST = 9 };
 
 #endif

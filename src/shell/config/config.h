@@ -88,7 +88,7 @@
         "maximum queueing time before a request fails with BUSY")                                  \
     X(BACKGROUND_TARGET, "background_target", RANGE(DURATION, 1, 60000), "50ms",                   \
         "scale of the delay that background work may add to requests")                             \
-    X(FRAME_VERSION, "frame_version", RANGE(INTEGER, GR_FRAME_VERSION_MIN, GR_FRAME_VERSION), "8", \
+    X(FRAME_VERSION, "frame_version", RANGE(INTEGER, GR_FRAME_VERSION_MIN, GR_FRAME_VERSION), "9", \
         "highest peer protocol version that this node uses")                                       \
     X(LOG_LEVEL, "log_level", CHOICE("error warn info debug"), "info",                             \
         "minimum severity of log messages")                                                        \

@@ -17,7 +17,7 @@
 #include "store/store.h"
 
 enum {
-    GR_DATADIR_FORMAT = 6,      // goes with GR_SPOKEN_NEWEST: begins at the switchover (switch.c)
+    GR_DATADIR_FORMAT = 7,      // goes with GR_SPOKEN_NEWEST: begins at the switchover (switch.c)
     GR_DATADIR_FORMAT_BASE = 6, // goes with GR_SPOKEN_OLDEST: a new directory has it (switch-6)
     GR_DATADIR_FORMAT_EARLY_ROWS = 4, // the first whose expiry rows may be early (write-1)
     GR_DATADIR_FORMAT_MIN = 2,        // the oldest that opens; it is raised before the first write

@@ -30,7 +30,6 @@
 //       versions, which makes a peer record the switchover to that version before the first message.
 //
 // The switchover is irreversible. Before it, any node can be downgraded to the previous release.
-// A release that supports only one version has no switchover: its nodes start as switched.
 #include "shell/membership/switch.h"
 
 #include <stdio.h>

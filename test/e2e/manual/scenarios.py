@@ -31,6 +31,7 @@ NOT_RUN = {
     "containers.md: Adding pods": "it needs Kubernetes; test/e2e/containers covers it",
     "containers.md: Removing pods": "it needs Kubernetes; test/e2e/containers covers it",
     "deployment.md: Configuring HAProxy": "test/proof/proxies runs HAProxy; here only gramme commands run",
+    "upgrade.md: Postponing the switchover": "it needs release 0.5.0; test/e2e/switch covers it",
     "upgrade.md: Rolling downgrade": "it needs an older release; test/e2e/rolling covers it",
     "troubleshooting.md: Resolving a stack trace": "it needs systemd; test/proof/packages follows it",
     "troubleshooting.md: Recovery from a full disk": "it needs a file system to fill; test/e2e/reserve covers it",
