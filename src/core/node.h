@@ -402,6 +402,8 @@ void gr_node_keyspace(const struct gr_node *node, uint32_t partition, struct gr_
 // It changes whenever this node learns of a flush.
 // With a bucket that is not empty, only the flushes of that bucket change it.
 uint64_t gr_node_flush_digest(const struct gr_node *node, struct gr_bytes bucket);
+// False: a flush of the bucket would exceed GR_FLOOR_BUCKETS_MAX (floors-5).
+bool gr_node_may_flush(const struct gr_node *node, struct gr_bytes bucket);
 // The fewest acknowledgements that any member needs for a write at the cluster's W.
 uint8_t gr_node_least_w(const struct gr_node *node);
 // Of all partitions, those of which fewer than N replicas are held by reachable members.

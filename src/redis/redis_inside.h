@@ -661,6 +661,9 @@ void gr_redis_count_refused_script(struct gr_redis *session, struct gr_bytes sou
 // The result is the reason for the error reply to the current call.
 void gr_redis_call_failed(struct gr_redis *session, const struct gr_result *result);
 
+// Makes the command a flush of the bucket, or fails it (floors-5). An empty name stands for all databases.
+void gr_redis_ask_flush(
+    struct gr_redis *session, struct gr_redis_command *cmd, struct gr_bytes bucket);
 void gr_redis_use_bucket(struct gr_redis *session, struct gr_bytes name);
 // Those of the bucket, with those of the current call.
 struct gr_props gr_redis_props(const struct gr_redis *session, struct gr_bytes bucket);

@@ -152,6 +152,32 @@ static void series(void)
 }
 
 // decide-5.
+// Client A stays in the bucket.
+static const char *flush_named(int number)
+{
+    char name[16];
+    (void)snprintf(name, sizeof name, "b%d", number);
+    trio_props(name, "r", "2");
+    trio_ask(A, "GR.BUCKET USE %s", name);
+    return trio_ask(A, "FLUSHDB");
+}
+
+static void limits_dropped_buckets(void)
+{
+    trio_expect(A, "SET k 1", "OK");
+    trio_expect(A, "FLUSHALL", "OK");
+    trio_expect(A, "FLUSHDB", "OK");
+    for (int i = 0; i < GR_FLOOR_BUCKETS_MAX; i++)
+        trio_check(flush_named(i)[0] == 'O', "a flush within the limit succeeds");
+    trio_restart(B);
+    trio_everywhere("GR.BUCKET DROP another", "-ERR");
+    trio_check(flush_named(GR_FLOOR_BUCKETS_MAX)[0] == '-', "a further flush is refused");
+    trio_check(flush_named(7)[0] == 'O', "a name can be reused");
+    trio_expect(C, "SELECT 1", "OK");
+    trio_expect(C, "FLUSHDB", "OK");
+    trio_everywhere("FLUSHALL", "OK");
+}
+
 static void both_succeed(void)
 {
     trio_cut(A);
@@ -200,6 +226,7 @@ int main(void)
         {"a late write does not undo a flush", late, 1, {0}},
         {"a flush takes effect before its purge", at_once, 2, {0}},
         {"a series of flushes slows the purge without stopping it", series, 2, {0}},
+        {"the number of dropped buckets is limited", limits_dropped_buckets, 2, {0}},
         {"SETNX succeeds on both sides of a network partition", both_succeed, 1, {GR_CANARY_NONE}},
         {"watched blocks commit at two coordinators", both_watch, 2, {GR_CANARY_NONE}},
     };

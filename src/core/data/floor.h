@@ -4,6 +4,8 @@
 
 #include "core/data/folder.h"
 
+enum { GR_FLOOR_BUCKETS_MAX = 1000 }; // named buckets with a watermark (floors-5)
+
 struct gr_floor {
     uint32_t partition;
     struct gr_bytes bucket; // empty: every Redis database

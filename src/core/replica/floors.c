@@ -11,12 +11,16 @@
 //       are paged (steps-3).
 //   floors-4  A clock does not learn the dot of an element from repair (pages-5). After corruption on all
 //       replicas no clock has that dot. Such dots are therefore kept for flushes, like those of hints.
+//   floors-5  A node starts no flush of a named bucket without a watermark while a partition has watermarks of
+//       GR_FLOOR_BUCKETS_MAX named buckets. Watermarks from other nodes are always accepted.
 //
 // Owns: the watermarks of each partition, and its `tray` (the dots of the hints stored for it).
 // Limits: per partition, one clock for each bucket that was ever flushed.
 #include "core/replica/replica.h"
 
 #include <string.h>
+
+#include "core/data/bucket.h"
 
 static struct gr_floor *own_floor(struct gr_node *node, const struct gr_floor *like)
 {
@@ -83,6 +87,26 @@ void gr_floors_raise(struct gr_node *node, const struct gr_floors *floors, bool 
         changed.floor[i] = *own_floor(node, &changed.floor[i]);
     if (changed.count > 0 && node->store == GR_OK)
         emit(node, changed, sync);
+}
+
+// floors-5.
+bool gr_node_may_flush(const struct gr_node *node, struct gr_bytes bucket)
+{
+    if (bucket.size == 0 || gr_bucket_database(bucket) != GR_DATABASE_NAMED)
+        return true;
+    bool is_full = false;
+    for (uint32_t p = 0; p < node->ring->partitions; p++) {
+        const struct gr_floors *floors = &node->partition[p].floors;
+        uint32_t named = 0;
+        for (uint32_t i = 0; i < floors->count; i++) {
+            struct gr_bytes name = floors->floor[i].bucket;
+            if (gr_bytes_equal(name, bucket))
+                return true;
+            named += name.size > 0 && gr_bucket_database(name) == GR_DATABASE_NAMED;
+        }
+        is_full |= named >= GR_FLOOR_BUCKETS_MAX;
+    }
+    return !is_full;
 }
 
 void gr_floors_swept(struct gr_node *node, uint32_t partition)

@@ -5,10 +5,9 @@
 //       PERSIST. The request carries that TTL (core/command/default_ttl.c). A write whose result shows
 //       none is followed by a TTL update, and the command is acknowledged after both. That happens for
 //       the increments of core/request/update.c.
-//   redis_bucket-3  A drop resets the properties and flushes the bucket. Each name that was ever
-//       dropped has a watermark in every partition, so it counts toward GR_BUCKETS_MAX. FLUSHDB
-//       is allowed only in a named bucket that already counts, because it has properties. The patterns of strict
-//       keys outlast a drop and a reset.
+//   redis_bucket-3  A drop resets the properties and flushes the bucket. Its watermarks count toward
+//       GR_FLOOR_BUCKETS_MAX (floors-5). FLUSHDB is allowed in a named bucket only if it has properties, so that
+//       only an administrator can add names. The patterns of strict keys outlast a drop and a reset.
 //
 // Owns: nothing.
 #include "redis/data/redis_strict.h"
@@ -231,14 +230,8 @@ GR_REDIS_RUN(gr_bucket_reset)
 GR_REDIS_PREPARE(gr_bucket_drop)
 {
     gr_redis_keep_words(cmd);
-    if (!read_name(cmd))
-        return;
-    if (!session->host.guard->has_bucket_room(session->host.host, cmd->arg[2])) {
-        gr_redis_fail(cmd, "ERR " GR_BUCKETS_FULL, GR_BUCKETS_MAX);
-        return;
-    }
-    cmd->ask = (struct gr_request){.op = GR_OP_FLUSH, .key.bucket = cmd->arg[2]};
-    cmd->total = 1;
+    if (read_name(cmd))
+        gr_redis_ask_flush(session, cmd, cmd->arg[2]);
 }
 
 // The properties stay if the flush has failed, because the keys do.

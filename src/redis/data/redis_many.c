@@ -135,6 +135,21 @@ GR_REDIS_CLOSE(sum)
 
 // ---- all keys ------------------------------------------------------------------------------
 
+void gr_redis_ask_flush(
+    struct gr_redis *session, struct gr_redis_command *cmd, struct gr_bytes bucket)
+{
+    const struct gr_node *node = session->host.node(session->host.host);
+    if (node != NULL && !gr_node_may_flush(node, bucket)) {
+        gr_redis_fail(cmd,
+            "ERR bucket '%.*s' was not flushed: this node has reached the limit of %d dropped or "
+            "flushed buckets; reuse one of their names",
+            GR_TEXT_SHOWN(bucket), GR_FLOOR_BUCKETS_MAX);
+        return;
+    }
+    cmd->ask = (struct gr_request){.op = GR_OP_FLUSH, .key.bucket = bucket};
+    cmd->total = 1;
+}
+
 // FLUSHALL and FLUSHDB [ASYNC|SYNC]: both wait until it is done.
 GR_REDIS_PREPARE(flush)
 {
@@ -143,10 +158,8 @@ GR_REDIS_PREPARE(flush)
         gr_redis_fail_syntax(cmd);
         return;
     }
-    cmd->ask = (struct gr_request){.op = GR_OP_FLUSH};
-    if (strcmp(cmd->spec->name, "flushdb") == 0)
-        cmd->ask.key.bucket = gr_redis_bucket(cmd);
-    cmd->total = 1;
+    bool is_all = strcmp(cmd->spec->name, "flushdb") != 0;
+    gr_redis_ask_flush(session, cmd, is_all ? gr_bytes(NULL, 0) : gr_redis_bucket(cmd));
     if (cmd->ask.key.bucket.size > 0 && cmd->database == GR_DATABASE_NAMED && // redis_bucket-3
         gr_buckets_find(&session->host.shared->buckets, cmd->ask.key.bucket)->set == 0 &&
         !gr_patterns_have(&session->host.shared->patterns, GR_PATTERN_STRICT, &cmd->ask.key.bucket))
