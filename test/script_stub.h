@@ -21,9 +21,10 @@ struct gr_script {
 static struct gr_script stub_script;
 
 // NOLINTNEXTLINE(readability-non-const-parameter): the signature is that of gr_redis_scripts.
-static inline bool stub_load(void *host, struct gr_bytes source, char *ret_name, char *why)
+static inline bool stub_load(
+    void *host, struct gr_bytes source, enum gr_script_origin origin, char *ret_name, char *why)
 {
-    (void)host, (void)why;
+    (void)host, (void)origin, (void)why;
     snprintf(ret_name, GR_SCRIPT_NAME_BYTES + 1, "%.*s", (int)source.size, source.data);
     return true;
 }

@@ -94,7 +94,7 @@ GRAMME_API void gramme_close(struct gramme *client);
 GRAMME_API const char *gramme_error(const struct gramme *client);
 
 // The first word of that error, for programs. The node's own words are RESP's (TRYAGAIN,
-// NOREPLICAS, of Redis' own commands INCOMPLETE, BUSY, LOADING, BADCONTEXT, ERR ...); words that
+// INCOMPLETE, NOREPLICAS from nodes before 0.6.0, BUSY, LOADING, BADCONTEXT, ERR ...); words that
 // the client adds:
 //     UNREACHABLE  nothing was sent: the address is wrong or nobody listens there
 //     TLS          nothing was sent: the node's certificate is refused, or it has no TLS

@@ -19,11 +19,18 @@ struct gr_api_call {
     const struct gr_bytes *word;
     uint32_t count;
     enum gr_api_mode mode;
-    bool continues;         // keys stay watched, and a MULTI/EXEC block stays open
+    bool continues; // keys stay watched, and a MULTI/EXEC block stays open
+    bool
+        is_consistent; // a GR.PUT of a strict key only updates with a context, and only creates without
     struct gr_bytes bucket; // a valid name; empty: "default"
     struct gr_props props;  // they take precedence over those of the bucket
     struct gr_span timeout; // 0: the default
 };
+
+// Why a consistent write without a context is refused.
+#define GR_API_KEY_EXISTS                                                                          \
+    "the key exists, and its bucket is consistent; send the X-Riak-Vclock of a read, or "          \
+    "If-Match: * to replace any value"
 
 // What an error reply says in words.
 struct gr_api_failure {
@@ -39,12 +46,13 @@ struct gr_api_failure {
 typedef const struct gr_reply *gr_api_authorize(void *host, const struct gr_api_call *call,
     struct gr_arena *arena, struct gr_api_failure *ret_failure);
 
-// The read-only commands that a node runs for its peers. The numbers are sent: append only.
+// The commands that a node runs for its peers. The numbers are sent: append only.
 enum gr_report {
     GR_REPORT_INFO,
     GR_REPORT_HINTS,
     GR_REPORT_TRANSFERS,
     GR_REPORT_REPAIR,
+    GR_REPORT_KILL, // the only one that has arguments, or changes anything
     GR_REPORTS
 };
 
@@ -53,7 +61,7 @@ static inline const char *gr_report_command(enum gr_report report)
 {
     static const char *const command[GR_REPORTS] = {
         "INFO server clients memory persistence stats replication security entropy", "GR.HINTS",
-        "GR.CLUSTER TRANSFERS", "GR.REPAIR STATUS"};
+        "GR.CLUSTER TRANSFERS", "GR.REPAIR STATUS", "CLIENT KILL"};
     gr_assert(report < GR_REPORTS);
     return command[report];
 }

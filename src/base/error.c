@@ -24,7 +24,7 @@ static const struct gr_err_info table[GR_ERR_COUNT] = {
         "too few nodes are up; nothing was done"},
     [GR_ERR_READ_QUORUM] = {GR_CLASS_RETRY, "READ_QUORUM", GR_PREFIX_TRYAGAIN, 503,
         "too few replicas answered in time"},
-    [GR_ERR_WRITE_QUORUM] = {GR_CLASS_UNKNOWN, "WRITE_QUORUM", GR_PREFIX_NOREPLICAS, 503,
+    [GR_ERR_WRITE_QUORUM] = {GR_CLASS_UNKNOWN, "WRITE_QUORUM", GR_PREFIX_INCOMPLETE, 503,
         "too few replicas acknowledged in time; the write may still take effect"},
     [GR_ERR_NOT_OWNER] = {GR_CLASS_RETRY, "NOT_OWNER", GR_PREFIX_TRYAGAIN, 503,
         "the node does not hold this partition"},

@@ -168,7 +168,8 @@ static bool parse(struct gr_http *http)
         gr_http_guard(http, read_body);
     } else if (parsed == GR_HTTP_GOT_ALL) {
         request->began = *http->host.now;
-        request->route->start(http);
+        if (gr_http_check_query(http))
+            request->route->start(http);
     }
     return parsed != GR_HTTP_MORE;
 }

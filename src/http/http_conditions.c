@@ -8,6 +8,9 @@
 //       minimum for R or W.
 //   http_conditions-3  X-Riak-If-Not-Modified holds if the key exists and the given context covers all
 //       its values.
+//   http_conditions-4  The X-Riak-Vclock of a write to a strict key must cover all its values. In a consistent
+//       bucket, a PUT with that header also needs the key to exist. A PUT without it needs the key to be
+//       absent, unless If-Match or X-Riak-If-Not-Modified says what it replaces.
 //
 // Owns nothing.
 #include <stdio.h>
@@ -123,27 +126,55 @@ static struct gr_dot read_dot(struct gr_bytes text)
     return dot;
 }
 
-// http_conditions-3. 0 if it holds.
-static int test_context(
-    struct gr_http *http, const struct gr_http_object *object, struct gr_bytes text)
+// *ret_covers: the context in that header covers all values. False: the request has been answered.
+static bool compare_context(struct gr_http *http, const struct gr_http_object *object,
+    const char *header, struct gr_bytes text, bool *ret_covers)
 {
     struct gr_key key = gr_key_make(http->request.bucket, http->request.key);
     struct gr_context context;
     if (gr_token_decode(http->host.node(http->host.host).token_key, &key,
             gr_http_url_base64(&http->arena, text), &http->arena, &context) != GR_OK) {
-        gr_http_fail(
-            http, 400, "X-Riak-If-Not-Modified: %s", gr_err_info(GR_ERR_BAD_CONTEXT)->text);
-        return 400;
+        gr_http_fail(http, 400, "%s: %s", header, gr_err_info(GR_ERR_BAD_CONTEXT)->text);
+        return false;
     }
-    bool covers = object->count > 0;
+    *ret_covers = true;
     for (uint32_t i = 0; i < object->count; i++) {
         struct gr_dot dot = read_dot(object->sibling[i].dot);
-        covers &= dot.counter > 0 && gr_context_covers(&context, &dot);
+        *ret_covers &= dot.counter > 0 && gr_context_covers(&context, &dot);
     }
-    if (covers)
+    return true;
+}
+
+// http_conditions-3. 0 if it holds.
+static int test_context(
+    struct gr_http *http, const struct gr_http_object *object, struct gr_bytes text)
+{
+    bool covers;
+    if (!compare_context(http, object, "X-Riak-If-Not-Modified", text, &covers))
+        return 400;
+    if (covers && object->count > 0)
         return 0;
     gr_http_fail(http, 409, "the object was modified after this context was read");
     return 409;
+}
+
+// http_conditions-4.
+bool gr_http_test_version(struct gr_http *http, const struct gr_http_object *object)
+{
+    struct gr_bytes context = gr_http_header(http, "x-riak-vclock");
+    bool is_consistent_put = http->request.method != GR_DELETE && gr_http_is_consistent(http);
+    bool names_version = context.size > 0 || gr_http_header(http, "if-match").data != NULL ||
+                         gr_http_header(http, "x-riak-if-not-modified").data != NULL;
+    bool covers = true;
+    if (context.size > 0 && !compare_context(http, object, "X-Riak-Vclock", context, &covers))
+        return false;
+    if (!covers || (is_consistent_put && context.size > 0 && object->count == 0))
+        gr_http_fail(http, 412, "%s", gr_err_info(GR_ERR_STRICT_CHANGED)->text);
+    else if (is_consistent_put && !names_version && object->count > 0)
+        gr_http_fail(http, 412, GR_API_KEY_EXISTS);
+    else
+        return true;
+    return false;
 }
 
 static int refuse(struct gr_http *http, const char *header)

@@ -4,6 +4,7 @@
 //   http_parser.c      a request's head and body, its path and its query
 //   http_guard.c       Host, Origin and login
 //   http_routes.c      the table of routes, and the simple ones
+//   http_query.c       the parameters that each route accepts
 //   http_response.c    status lines, headers and errors
 //   http_object.c      reading an object
 //   http_write.c       writing and deleting an object
@@ -218,10 +219,18 @@ bool gr_http_read_parameters(struct gr_http *http, const char *names);
 bool gr_http_read_flag(struct gr_http *http, const char *name, bool *ret);
 struct gr_props gr_http_props(const struct gr_http *http); // of the bucket and the parameters
 bool gr_http_is_conditional(const struct gr_http *http);
+bool gr_http_is_consistent(const struct gr_http *http); // all keys of the bucket are strict
 // 0 if the conditions hold, 304, or the status with which the request has been answered.
 // *ret_has_seen: the conditions prove that the client knows all that the key holds.
 int gr_http_test_conditions(
     struct gr_http *http, const struct gr_http_object *object, bool *ret_has_seen);
+// Tests the X-Riak-Vclock of a write to a strict key. False: the request has been answered.
+bool gr_http_test_version(struct gr_http *http, const struct gr_http_object *object);
+
+// ---- http_query.c ----------------------------------------------------------------------------
+
+// Whether the route accepts all parameters of the request. False: the request has been answered.
+bool gr_http_check_query(struct gr_http *http);
 
 // ---- what the routes start -------------------------------------------------------------------
 

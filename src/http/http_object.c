@@ -6,7 +6,9 @@
 //       every node. The tag of several siblings is a hash of their tags. A context cannot serve as a
 //       tag, because it also grows with writes to other keys.
 //   http_object-3  With notfound_ok = false, a key that R replicas lack is read again from all replicas,
-//       or with basic_quorum from a majority. If these cannot be reached, the first answer stands.
+//       or with basic_quorum from a majority. If that read fails, so does the request.
+//   http_object-4  In a consistent bucket a missing key has no context, because a PUT with one only updates
+//       (http_write-6).
 //
 // Owns nothing.
 #include "api/json.h"
@@ -226,14 +228,6 @@ void gr_http_send_object(struct gr_http *http, const struct gr_http_object *obje
 
 // ---- GET and HEAD ----------------------------------------------------------------------------
 
-// The context that request.kept may have is sent along.
-static void send_not_found(struct gr_http *http, const struct gr_reply *unused)
-{
-    (void)unused;
-    http->request.failure = (struct gr_api_failure){0};
-    gr_http_fail(http, 404, "not found");
-}
-
 static void on_read(struct gr_http *http, const struct gr_reply *reply);
 
 // http_object-3.
@@ -241,14 +235,15 @@ static void on_absent(struct gr_http *http, const struct gr_http_object *object)
 {
     struct gr_http_request *request = &http->request;
     struct gr_props props = gr_http_props(http);
-    request->kept = gr_arena_copy(&http->arena, object->context);
     if (request->attempts++ > 0 || gr_props_get(&props, GR_PROP_NOTFOUND_OK, true)) {
-        send_not_found(http, NULL);
+        if (!gr_http_is_consistent(http)) // http_object-4
+            request->kept = gr_arena_copy(&http->arena, object->context);
+        request->failure = (struct gr_api_failure){0};
+        gr_http_fail(http, 404, "not found");
         return;
     }
     gr_props_put(&request->call.props, GR_PROP_R,
         gr_props_get(&props, GR_PROP_BASIC_QUORUM, false) ? GR_QUORUM_MAJORITY : GR_QUORUM_ALL);
-    request->failed = send_not_found;
     gr_http_read_object(http, GR_API_TRUSTED, on_read);
 }
 

@@ -46,7 +46,7 @@ static const struct foreign {
 };
 
 // http_props-3.
-static bool is_consistent(const struct gr_http *http)
+bool gr_http_is_consistent(const struct gr_http *http)
 {
     const struct gr_pattern *all =
         gr_pattern_find(http->host.patterns, http->request.bucket, gr_bytes_text(GR_PATTERN_ALL));
@@ -81,7 +81,7 @@ static void on_props(struct gr_http *http, const struct gr_reply *reply)
     for (size_t i = 0; i < GR_COUNT(foreign); i++)
         if (foreign[i].shown != NULL)
             gr_text_print(&http->text, ", \"%s\": %s", foreign[i].name, foreign[i].shown);
-    gr_text_add(&http->text, is_consistent(http) ? ", \"consistent\": true}}\n" : "}}\n");
+    gr_text_add(&http->text, gr_http_is_consistent(http) ? ", \"consistent\": true}}\n" : "}}\n");
     gr_http_send_json(http);
 }
 
@@ -142,7 +142,7 @@ static bool read_consistent(
         add_strict(http, value, word, count);
     else if (!is_off("consistent", value))
         gr_http_fail(http, 400, "consistent must be true or false");
-    else if (is_consistent(http))
+    else if (gr_http_is_consistent(http))
         add_strict(http, json_false(), word, count);
     return json_is_true(value) || is_off("consistent", value);
 }
@@ -152,7 +152,7 @@ static bool is_overruled(const struct gr_http *http, const json_t *props)
 {
     const json_t *patterns = json_object_get(props, "strict");
     const char *first = json_string_value(json_array_get(patterns, 0));
-    return json_is_false(json_object_get(props, "consistent")) && is_consistent(http) &&
+    return json_is_false(json_object_get(props, "consistent")) && gr_http_is_consistent(http) &&
            json_array_size(patterns) == 1 && first != NULL && strcmp(first, "*") == 0;
 }
 

@@ -266,8 +266,7 @@ void gr_http_fail_with(struct gr_http *http, const struct gr_reply *error)
 {
     struct gr_api_failure *failure = &http->request.failure;
     struct gr_bytes message = error->text;
-    failure->indeterminate |=
-        failure->prefix == GR_PREFIX_INCOMPLETE || failure->prefix == GR_PREFIX_NOREPLICAS;
+    failure->indeterminate |= failure->prefix == GR_PREFIX_INCOMPLETE;
     (void)gr_text_cut(&message, ' '); // the prefix is for Redis clients
     if (failure->prefix == GR_PREFIX_WRONGTYPE)
         gr_http_fail_wrong_type(http);

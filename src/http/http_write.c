@@ -14,6 +14,8 @@
 //       without siblings writes without one, so the key's type is read first, if that is possible.
 //   http_write-5  Every conditional write of a strict key is a transaction, so its conditions still hold when it takes
 //       effect.
+//   http_write-6  As in Riak, every PUT to a consistent bucket is conditional (http_conditions-4). Without
+//       conditional headers it needs no transaction, so its response has a context.
 //
 // Owns nothing. Limits: ATTEMPTS_MAX transactions for one request.
 #include "api/json.h"
@@ -135,7 +137,8 @@ static void call_write(struct gr_http *http, gr_http_step *next)
     http->request.failed = NULL;
     if (!deletes(http))
         call_put(http, GR_API_TRUSTED, next);
-    else if (word[1].size == 0 || http->request.overwrites || gr_props_keep_latest(&props))
+    else if (word[1].size == 0 || http->request.overwrites ||
+             (gr_props_keep_latest(&props) && !is_strict(http)))
         gr_http_call_text(http, GR_API_TRUSTED, "DEL", word, 1, next);
     else
         gr_http_call_text(http, GR_API_TRUSTED, "GR.DEL", word, 2, next);
@@ -177,6 +180,8 @@ static void on_current(struct gr_http *http, const struct gr_reply *reply)
     http->request.overwrites |= is_strict(http); // http_write-5
     if (object.collection != NULL && !deletes(http))
         gr_http_fail_wrong_type(http);
+    else if (is_strict(http) && !gr_http_test_version(http, &object))
+        return;
     else if (http->request.overwrites)
         gr_http_call_text(http, GR_API_TRUSTED, "MULTI", NULL, 0, on_multi);
     else
@@ -217,6 +222,9 @@ static void begin_write(struct gr_http *http)
     struct gr_props props = gr_http_props(http);
     if (gr_http_is_conditional(http)) {
         watch(http);
+    } else if (!deletes(http) && gr_http_is_consistent(http)) { // http_write-6
+        http->request.call.is_consistent = true;
+        call_write(http, on_written);
     } else if (!deletes(http) && !http->request.is_created && gr_props_keep_latest(&props)) {
         http->request.failed = on_type;
         gr_http_call_text(http, GR_API_TRUSTED, "TYPE", &http->request.key, 1, on_type);

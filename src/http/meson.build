@@ -8,6 +8,7 @@ gr_http_sources = files(
     'http_object.c',
     'http_parser.c',
     'http_props.c',
+    'http_query.c',
     'http_response.c',
     'http_routes.c',
     'http_write.c',

@@ -9,6 +9,7 @@ gr_redis_sources = files(
     'admin/redis_docs.c',
     'admin/redis_guard.c',
     'admin/redis_info.c',
+    'admin/redis_kill.c',
     'admin/redis_monitor.c',
     'admin/redis_repair.c',
     'admin/redis_time.c',

@@ -233,6 +233,9 @@ struct gr_redis_host {
     void (*sessions)(void *host, void (*visit)(void *arg, struct gr_redis *session), void *arg);
     // Closes the connection of a session at once, and discards its output.
     void (*kill)(void *host, struct gr_redis *session);
+    // Runs CLIENT KILL on the other members, as the session's user. `filters` are words with a space between.
+    // gr_redis_killed follows, but not within this call. NULL: there are no other members.
+    void (*kill_on_peers)(void *host, struct gr_redis *session, struct gr_bytes filters);
     // The session has new output or has begun to close, possibly outside any call into it.
     void (*wake)(void *host, struct gr_redis *session);
     // Sends a published message to the other nodes, whose hosts call gr_pubsub_deliver.
@@ -293,6 +296,9 @@ void gr_redis_result(struct gr_redis *session, const struct gr_result *result);
 // so far, the coordinator included; `durable` of them are synced.
 void gr_redis_acked(struct gr_redis *session, uint64_t ticket, uint8_t acks, uint8_t durable);
 void gr_redis_timer(struct gr_redis *session);
+// The replies to kill_on_peers.
+void gr_redis_killed(
+    struct gr_redis *session, const struct gr_member_report *report, uint32_t count);
 void gr_redis_hashed(struct gr_redis *session, const struct gr_digest *hash);
 // May be called within any other call. The session ends if its user is gone, or has lost access to
 // one of its subscriptions.

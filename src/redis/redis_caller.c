@@ -11,8 +11,11 @@
 static void begin_call(struct gr_redis *session, const struct gr_api_call *call)
 {
     struct gr_redis_caller *caller = &session->caller;
-    *caller = (struct gr_redis_caller){
-        .active = true, .mode = call->mode, .props = call->props, .timeout = call->timeout};
+    *caller = (struct gr_redis_caller){.active = true,
+        .is_consistent = call->is_consistent,
+        .mode = call->mode,
+        .props = call->props,
+        .timeout = call->timeout};
     if (!call->continues) // redis_caller-1
         gr_redis_batch_end(session);
     session->resp3 = true;

@@ -515,10 +515,8 @@ static void count_done(struct gr_redis_command *cmd)
     }
     if (cmd->prefix == GR_PREFIX_IN_TEXT)
         (void)gr_text_cut(&error, ' ');
-    // redis_calls-3. Programs with the first libgramme know one word for it, and say GR.PUT and GR.DEL only.
-    gr_redis_fail_as(cmd,
-        cmd->spec->take == gr_redis_take_gr_put ? GR_PREFIX_NOREPLICAS : GR_PREFIX_INCOMPLETE,
-        "%s%s%.*s", done, done[0] != 0 ? "; another operation failed: " : "", (int)error.size,
+    gr_redis_fail_as(cmd, GR_PREFIX_INCOMPLETE, "%s%s%.*s", done, // redis_calls-3
+        done[0] != 0 ? "; another operation failed: " : "", (int)error.size,
         (const char *)error.data);
 }
 

@@ -111,7 +111,7 @@ struct gr_redis_hold {
 struct gr_redis_denial {
     enum gr_denied why;
     struct gr_bytes object; // the command's name, the key, the bucket or the channel; borrowed
-    bool is_bucket;
+    bool is_bucket, lacks_select; // the latter: redis_permit-4
 };
 
 // What the statistics need of a command, whose words may be gone when it ends (redis_stats.c).
@@ -269,6 +269,7 @@ struct gr_redis_run {
     struct gr_writer reply;   // to what it has called last
     struct gr_redis_prefetch prefetch;
     struct gr_script_news postponed; // a call that waits for a prefetch; `count` 0: none
+    const char *refusal;             // redis_script-4: the error of its first refused call, or NULL
     bool reads_only, wrote;
     bool resp3; // of the session, and
     uint32_t database;
@@ -287,6 +288,7 @@ struct gr_redis_login {
 // The call of another protocol that runs (redis_caller.c).
 struct gr_redis_caller {
     bool active; // the session has had such a call
+    bool is_consistent;
     enum gr_api_mode mode;
     struct gr_props props;
     struct gr_span timeout;

@@ -124,8 +124,9 @@ bool gr_redis_log_in(struct gr_redis *session, struct gr_redis_command *cmd, str
         return false;
     const struct gr_user *user = gr_users_find(&session->host.shared->users, name);
     if (!gr_user_admits(user, hash, asked.far)) {
-        gr_redis_note_denial(
-            session, &(struct gr_redis_denial){GR_DENIED_AUTH, gr_bytes_text("AUTH"), false}, name);
+        gr_redis_note_denial(session,
+            &(struct gr_redis_denial){.why = GR_DENIED_AUTH, .object = gr_bytes_text("AUTH")},
+            name);
         gr_redis_fail_as(
             cmd, GR_PREFIX_WRONGPASS, "invalid username-password pair or user is disabled.");
         return false;

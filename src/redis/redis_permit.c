@@ -10,6 +10,9 @@
 //       once require access to all keys.
 //   redis_permit-3  That selector must also allow every bucket that the command uses. FLUSHALL needs
 //       all of them.
+//   redis_permit-4  Databases 1 and above need a bucket rule in that selector, or the user's permission to SELECT
+//       them. This holds for every command, however it has reached the database. The counts of INFO and GR.HINTS
+//       are exempt, as INFO is in Redis.
 //
 // Owns: the log. Limits: LOG_MAX entries, TEXT_BYTES_MAX per text.
 #include <stdio.h>
@@ -60,21 +63,49 @@ static const struct gr_bytes *find_closed(
     return NULL;
 }
 
-// redis_permit-3. A bucket that the selector does not allow; its data is NULL if there is none.
-static struct gr_bytes find_closed_bucket(
+// redis_permit-4. `bucket` NULL: every database.
+static bool may_select(const struct gr_user *user, const struct gr_bytes *bucket)
+{
+    struct gr_bytes word[2] = {gr_bytes_text("select")};
+    if (bucket != NULL) {
+        uint16_t database = gr_bucket_database(*bucket);
+        if (database == 0 || database == GR_DATABASE_NAMED)
+            return true;
+        word[1] = gr_bytes(bucket->data + strlen("db"), bucket->size - strlen("db"));
+    }
+    const struct gr_redis_spec *select = gr_redis_find(word[0]);
+    const struct gr_attempt attempt = {
+        .spec = select, .top = select, .word = word, .count = bucket != NULL ? 2 : 1};
+    for (uint8_t i = 0; i < user->selector_count; i++)
+        if (gr_selector_runs(&user->selector[i], &attempt))
+            return true;
+    return false;
+}
+
+// redis_permit-3, redis_permit-4. `bucket` NULL: every bucket.
+static bool enters(
+    const struct gr_user *user, const struct gr_selector *selector, const struct gr_bytes *bucket)
+{
+    return selector->buckets.count > 0 ? gr_selector_enters(selector, bucket)
+                                       : may_select(user, bucket);
+}
+
+// A bucket that the selector does not allow; its data is NULL if there is none.
+static struct gr_bytes find_closed_bucket(const struct gr_user *user,
     const struct gr_selector *selector, const struct gr_attempt *attempt)
 {
     const struct gr_redis_spec *spec = attempt->spec;
     const struct gr_bytes none = {0}, *used = &attempt->bucket;
-    if (selector->buckets.count == 0)
-        return none;
-    if (spec->flags & GR_REDIS_ANY_BUCKET)
-        return gr_selector_enters(selector, NULL) ? none : gr_bytes_text("*");
+    if (spec->flags & GR_REDIS_ANY_BUCKET) {
+        bool is_open = spec->run == gr_redis_run_gr_hints ? gr_selector_enters(selector, NULL)
+                                                          : enters(user, selector, NULL);
+        return is_open ? none : gr_bytes_text("*");
+    }
     if (spec->flags & GR_REDIS_BUCKET)
         used = attempt->count > 2 ? &attempt->word[2] : NULL;
     else if (!(spec->flags & (GR_REDIS_READ | GR_REDIS_WRITE)) && spec->first == 0)
         used = NULL; // the commands of a script are checked one by one
-    if (used != NULL && !gr_selector_enters(selector, used))
+    if (used != NULL && !enters(user, selector, used))
         return *used;
     for (uint32_t i = 4; spec->prepare == gr_redis_prepare_copy && i < attempt->count; i++) {
         char name[GR_DECIMAL_BYTES + 3];
@@ -83,7 +114,7 @@ static struct gr_bytes find_closed_bucket(
             continue;
         snprintf(name, sizeof name, "db%.*s", GR_TEXT_SHOWN(attempt->word[i]));
         struct gr_bytes target = gr_bytes_text(strcmp(name, "db0") == 0 ? GR_BUCKET_FIRST : name);
-        if (!gr_selector_enters(selector, &target))
+        if (!enters(user, selector, &target))
             return attempt->word[i];
     }
     return none;
@@ -106,15 +137,17 @@ struct gr_redis_denial gr_redis_judge(const struct gr_user *user, const struct g
 {
     const struct gr_bytes *key = NULL;
     struct gr_bytes bucket = {0};
+    bool lacks_select = false;
     bool has_channels = attempt->spec->flags & GR_REDIS_PUBSUB; // and then no keys
     if (attempt->spec->flags & GR_REDIS_OPEN)
         return (struct gr_redis_denial){0};
     for (uint8_t i = 0; i < user->selector_count; i++) {
         if (!gr_selector_runs(&user->selector[i], attempt))
             continue;
-        struct gr_bytes closed_bucket = find_closed_bucket(&user->selector[i], attempt);
+        struct gr_bytes closed_bucket = find_closed_bucket(user, &user->selector[i], attempt);
         if (closed_bucket.data != NULL) {
             bucket = closed_bucket;
+            lacks_select = user->selector[i].buckets.count == 0;
             continue;
         }
         const struct gr_bytes *closed = has_channels
@@ -126,10 +159,14 @@ struct gr_redis_denial gr_redis_judge(const struct gr_user *user, const struct g
     }
     if (key != NULL)
         return (struct gr_redis_denial){
-            has_channels ? GR_DENIED_CHANNEL : GR_DENIED_KEY, *key, false};
+            .why = has_channels ? GR_DENIED_CHANNEL : GR_DENIED_KEY, .object = *key};
     if (bucket.data != NULL)
-        return (struct gr_redis_denial){GR_DENIED_KEY, bucket, true};
-    return (struct gr_redis_denial){GR_DENIED_COMMAND, gr_bytes_text(attempt->spec->name), false};
+        return (struct gr_redis_denial){.why = GR_DENIED_KEY,
+            .object = bucket,
+            .is_bucket = true,
+            .lacks_select = lacks_select};
+    return (struct gr_redis_denial){
+        .why = GR_DENIED_COMMAND, .object = gr_bytes_text(attempt->spec->name)};
 }
 
 static void fail_denied(const struct gr_redis *session, struct gr_redis_command *cmd)
@@ -153,8 +190,11 @@ static void fail_denied(const struct gr_redis *session, struct gr_redis_command 
             "this user has no permissions to access one of the channels used as arguments");
     else if (cmd->denial.is_bucket)
         gr_redis_fail_as(cmd, GR_PREFIX_NOPERM,
-            "this user has no permissions to access the '%.*s' bucket",
-            GR_TEXT_SHOWN(cmd->denial.object));
+            "this user has no permissions to access the '%.*s' bucket%s",
+            GR_TEXT_SHOWN(cmd->denial.object),
+            cmd->denial.lacks_select
+                ? "; databases other than 0 need the rule +select or a bucket: rule"
+                : "");
     else if (key && (cmd->spec->flags & GR_REDIS_WHOLE))
         gr_redis_fail_as(cmd, GR_PREFIX_NOPERM,
             "this user has no permissions to access all keys, which the '%s' command needs",
@@ -188,10 +228,14 @@ bool gr_redis_sees(
     const struct gr_redis *session, const struct gr_redis_command *cmd, const struct gr_key *key)
 {
     const struct gr_attempt attempt = {.spec = cmd->spec, .top = cmd->top};
+    const struct gr_bytes *bucket = key != NULL ? &key->bucket : NULL;
+    // Other commands that ask for all keys stay in their own bucket, or only count (redis_permit-4).
+    bool names_buckets = key != NULL || (cmd->spec->flags & GR_REDIS_BUCKET);
     for (uint8_t i = 0; i < session->user->selector_count; i++) {
         const struct gr_selector *selector = &session->user->selector[i];
         if (gr_selector_reaches(selector, key != NULL ? &key->key : NULL, GR_ACCESS_READ) &&
-            gr_selector_enters(selector, key != NULL ? &key->bucket : NULL) &&
+            (names_buckets ? enters(session->user, selector, bucket)
+                           : gr_selector_enters(selector, NULL)) &&
             gr_selector_runs(selector, &attempt))
             return true;
     }

@@ -9,8 +9,9 @@
 //   redis_script-2  If a script has written, its error never has a prefix that makes client
 //       libraries retry it (redis_calls-3).
 //   redis_script-3  A script leaves the state of the connection unchanged.
-//   redis_script-4  A script that exceeds a limit fails its transaction (redis_transaction-6). If it catches that
-//       error, it may continue only outside a block, and only if it never writes.
+//   redis_script-4  A script that exceeds a limit, or calls a command that is refused here, fails its transaction
+//       (redis_transaction-6). If it catches that error, it may continue only outside a block, and only if it never
+//       writes or publishes.
 //
 // Owns: the state of the session's running script (session->run).
 #include <string.h>
@@ -84,23 +85,33 @@ void gr_redis_script_answered(struct gr_redis *session, const struct gr_redis_co
     gr_writer_deinit(&text);
 }
 
-// Why a script may not call that; NULL: it may.
-static const char *forbidden(const struct gr_redis *session, const struct gr_redis_command *cmd)
+static bool is_callable(const struct gr_redis_command *cmd)
 {
     static const struct gr_redis_group harmless = {
         .names = " ping echo select time info publish spublish pubsub "};
+    return cmd->spec != NULL && ((cmd->spec->flags & (GR_REDIS_READ | GR_REDIS_WRITE)) ||
+                                    gr_redis_group_has(&harmless, cmd->arg[0]));
+}
+
+static bool has_effect(const struct gr_redis_spec *spec)
+{
+    return (spec->flags & GR_REDIS_WRITE) || spec->run == gr_redis_run_publish ||
+           spec->run == gr_redis_run_spublish;
+}
+
+// Why a script may not call that; NULL: it may.
+static const char *forbidden(const struct gr_redis *session, const struct gr_redis_command *cmd)
+{
     const struct gr_redis_spec *spec = cmd->spec;
     if (spec == NULL)
-        return gr_redis_refusal(cmd->arg[0]) == NULL ? "Unknown Redis command called from script"
-                                                     : NULL;
+        return gr_redis_refusal(cmd->arg[0]) == NULL && cmd->top == NULL
+                   ? "Unknown Redis command called from script"
+                   : NULL;
     if (!gr_redis_arity_fits(spec, cmd->arg_count))
         return "Wrong number of args calling Redis command from script";
-    if (!(spec->flags & (GR_REDIS_READ | GR_REDIS_WRITE)) &&
-        !gr_redis_group_has(&harmless, cmd->arg[0]))
+    if (!is_callable(cmd))
         return "This Redis command is not allowed from script";
-    if (session->run.reads_only &&
-        ((spec->flags & GR_REDIS_WRITE) || spec->run == gr_redis_run_publish ||
-            spec->run == gr_redis_run_spublish))
+    if (session->run.reads_only && has_effect(spec))
         return "Write commands are not allowed from read-only scripts.";
     return NULL;
 }
@@ -113,6 +124,13 @@ static struct gr_redis_command *call(struct gr_redis *session, const struct gr_s
     cmd->called = cmd->mute = true;
     if (why != NULL)
         gr_redis_fail(cmd, "ERR %s", why);
+    if (cmd->failed && (!is_callable(cmd) || cmd->denied) && session->run.refusal == NULL) {
+        struct gr_writer text = gr_redis_error_text(cmd->prefix, cmd->error); // redis_script-4
+        gr_write_u8(&text, 0);
+        session->run.refusal =
+            (const char *)gr_arena_copy(&session->transaction.arena, gr_writer_bytes(&text)).data;
+        gr_writer_deinit(&text);
+    }
     return cmd;
 }
 
@@ -149,7 +167,7 @@ static bool only_reads(const struct gr_redis *session, const struct gr_script_ne
     const struct gr_redis_spec *spec =
         news->what == GR_SCRIPT_CALLS ? gr_redis_find(news->word[0]) : NULL;
     return !session->transaction.block && !session->run.wrote &&
-           (spec == NULL || !(spec->flags & GR_REDIS_WRITE));
+           session->transaction.published.size == 0 && (spec == NULL || !has_effect(spec));
 }
 
 struct gr_redis_command *gr_redis_script_next(struct gr_redis *session)
@@ -165,6 +183,8 @@ struct gr_redis_command *gr_redis_script_next(struct gr_redis *session)
     gr_redis_prefetch_reply(&run->prefetch, gr_writer_bytes(&run->reply));
     news = session->host.scripts->step(run->script, gr_writer_bytes(&run->reply));
     gr_writer_clear(&run->reply);
+    if (news.exceeded == NULL)
+        news.exceeded = run->refusal;
     if (news.exceeded != NULL && news.what != GR_SCRIPT_FAILED && !only_reads(session, &news)) {
         news.what = GR_SCRIPT_FAILED;
         news.text = gr_bytes_text(news.exceeded);

@@ -48,7 +48,9 @@ static bool load(struct gr_redis *session, const struct gr_redis_scripts *script
     struct gr_redis_command *cmd, struct gr_bytes source, char *ret_name)
 {
     char why[GR_SCRIPT_WHY_BYTES];
-    if (!scripts->load(scripts->host, source, ret_name, why)) {
+    enum gr_script_origin origin =
+        cmd->spec->run == gr_redis_run_script_load ? GR_SCRIPT_LOADED : GR_SCRIPT_EVALUATED;
+    if (!scripts->load(scripts->host, source, origin, ret_name, why)) {
         gr_redis_count_refused_script(session, source);
         gr_redis_fail_foreign(cmd, gr_bytes_text(why));
     }

@@ -16,15 +16,24 @@ struct gr_script_news {
     uint32_t count;
     struct gr_span rest;  // RESTS: so long, that others may work
     struct gr_bytes text; // DONE: its reply, in RESP. FAILED: an error, with its first word
-    // NULL, or a static error text: the script has exceeded a limit that Redis lacks (redis_script-4).
+    // NULL, or a static error text: the script has met a limit or a refusal that Redis lacks (redis_script-4).
     const char *exceeded;
+};
+
+// How a script has entered the cache, from the most disposable to the least.
+enum gr_script_origin {
+    GR_SCRIPT_EVALUATED,
+    GR_SCRIPT_FETCHED,
+    GR_SCRIPT_LOADED,
+    GR_SCRIPT_ORIGINS
 };
 
 // Who keeps and runs scripts (shell/lua/script.h). A name is the SHA-1 of the source, in lower case.
 struct gr_redis_scripts {
     void *host;
     // False: `why` (GR_SCRIPT_WHY_BYTES) has an error.
-    bool (*load)(void *host, struct gr_bytes source, char *ret_name, char *why);
+    bool (*load)(void *host, struct gr_bytes source, enum gr_script_origin origin, char *ret_name,
+        char *why);
     bool (*has)(void *host, const char *name);
     void (*flush)(void *host);
     // Asks the other nodes for a script, or flushes the caches of all nodes if `name` is NULL.

@@ -19,7 +19,8 @@
 //   redis_transaction-5  A data command that fails for a temporary reason fails the transaction, also if it
 //       ran outside the working copies or was refused here. A script cannot catch that error.
 //   redis_transaction-6  So does a reply that exceeds a size limit. It is a correct command in Redis, and a later
-//       delete would remove the data unread. So does a script that lacks memory or time, which depends on other clients.
+//       delete would remove the data unread. So does a script that lacks memory or time, which depends on other clients,
+//       or that calls an unsupported command.
 //
 // Owns: session->transaction.
 #include <string.h>

@@ -453,12 +453,19 @@ void gr_resp_text(const struct gr_resp *resp, const char *text)
 
 void gr_resp_verbatim(const struct gr_resp *resp, struct gr_bytes text)
 {
+    gr_resp_verbatim_as(resp, "txt", text);
+}
+
+void gr_resp_verbatim_as(const struct gr_resp *resp, const char *format, struct gr_bytes text)
+{
     if (!resp->resp3) {
         gr_resp_bulk(resp, text);
         return;
     }
     write_mark(resp, '=', (int64_t)text.size + 4);
-    gr_write_bytes(resp->to, gr_bytes_text("txt:"));
+    char head[] = "   :";
+    memcpy(head, format, strnlen(format, 3));
+    gr_write_bytes(resp->to, gr_bytes_text(head));
     gr_write_bytes(resp->to, text);
     write_end(resp);
 }

@@ -78,6 +78,8 @@ void gr_resp_bulk(const struct gr_resp *resp, struct gr_bytes bytes);
 void gr_resp_text(const struct gr_resp *resp, const char *text); // a bulk
 // A bulk of ASCII text that clients show to people; RESP3 marks it as such.
 void gr_resp_verbatim(const struct gr_resp *resp, struct gr_bytes text);
+// `format` is cut or padded to three characters.
+void gr_resp_verbatim_as(const struct gr_resp *resp, const char *format, struct gr_bytes text);
 void gr_resp_null(const struct gr_resp *resp);
 void gr_resp_null_array(const struct gr_resp *resp);
 // Headers: `count` elements follow, or for a map `count` pairs. RESP2 has arrays only.

@@ -46,7 +46,8 @@ def on_busy_machine(settings):
 
 
 LONG_TIMEOUTS = on_busy_machine(
-    {"GRAMME_READ_TIMEOUT": "10s", "GRAMME_WRITE_TIMEOUT": "20s", "GRAMME_FAILOVER_TIMEOUT": "3s"})
+    {"GRAMME_READ_TIMEOUT": "10s", "GRAMME_WRITE_TIMEOUT": "20s", "GRAMME_FAILOVER_TIMEOUT": "3s",
+     "GRAMME_QUEUE_WAIT_MAX": "5s"})
 
 
 @functools.cache
@@ -540,7 +541,7 @@ class Resp:
         return self.ask_until_done(commands, ("BUSY", "TRYAGAIN", "NOTDONE"), window, seconds)
 
     def write_all(self, commands, window=256, seconds=60):
-        """The same for writes that may be said twice: INCOMPLETE, and NOREPLICAS of GR.*, say that it
+        """The same for writes that may be said twice: INCOMPLETE, and NOREPLICAS of 0.5.0, say that it
         may have been done."""
         words = ("BUSY", "TRYAGAIN", "NOTDONE", "INCOMPLETE", "NOREPLICAS")
         return self.ask_until_done(commands, words, window, seconds)

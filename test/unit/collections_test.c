@@ -61,6 +61,11 @@ static void concurrent_members(void)
     trio_everywhere("ZSCORE z m", "2");
     apart("ZADD z GT 9 m", "0", "ZADD z GT 5 m", "0");
     trio_everywhere("ZSCORE z m", "5");
+    // redis_zset-2: 2^-60 is written as a score, and an increment of 0.001 or more is always a share.
+    trio_expect(A, "ZINCRBY small 8.6736173798840355e-19 m", "8.6736173798840355e-19");
+    apart("ZADD small GT INCR 0.00195312500000000999 n", "0.001953125",
+        "ZINCRBY small 0.001953125 n", "0.001953125");
+    trio_everywhere("ZSCORE small n", "0.00390625");
     apart("ZADD z 1 new", "1", "ZREMRANGEBYSCORE z 0 10", "1");
     trio_everywhere("ZRANGE z 0 -1", "[new]");
 }

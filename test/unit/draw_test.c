@@ -2,6 +2,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "core/data/section.h"
 #include "test/trio.h"
 #include "wire/resp.h"
 
@@ -106,12 +107,80 @@ static void repetitions_follow_the_size(void)
     trio_check(one.count == 3000 && abs(one.distinct - 1554) < 70, "a large draw has many");
 }
 
+static int by_place(const void *a, const void *b)
+{
+    char first[GR_DECIMAL_BYTES], second[GR_DECIMAL_BYTES];
+    uint64_t one = gr_place_of(gr_bytes(first, gr_decimal(*(const int *)a, first)));
+    uint64_t other = gr_place_of(gr_bytes(second, gr_decimal(*(const int *)b, second)));
+    return (one > other) - (one < other);
+}
+
+// All members in the order of their places.
+static const int *sorted_members(void)
+{
+    static int member[MEMBERS];
+    for (int i = 0; i < MEMBERS; i++)
+        member[i] = i;
+    qsort(member, MEMBERS, sizeof *member, by_place);
+    return member;
+}
+
+// redis_random-5. The first half of the places has two thirds of the members, so it must get two thirds of the draws.
+// Windows that ignore the density give it half. The tolerance is over three standard deviations.
+static void chances_are_equal(void)
+{
+    enum { DENSE = 200, SPARSE = 100, SAMPLES = 400 };
+    static struct draw one;
+    const int *sorted = sorted_members();
+    int member[DENSE + SPARSE];
+    bool is_dense[MEMBERS] = {};
+    for (int i = 0; i < DENSE; i++) {
+        member[i] = sorted[i * (MEMBERS / 2 / DENSE)];
+        is_dense[member[i]] = true;
+    }
+    for (int i = 0; i < SPARSE; i++)
+        member[DENSE + i] = sorted[MEMBERS / 2 + i * (MEMBERS / 2 / SPARSE)];
+    add(member, DENSE + SPARSE);
+    for (int form = 0; form < 4; form++) {
+        int dense = 0, count = form < 2 ? 1 : 4;
+        for (int drawn = 0; drawn < SAMPLES; drawn += count) {
+            draw(form % 2 == 0 ? "SRANDMEMBER" : "SPOP", count, &one);
+            trio_check(one.distinct == count, "the draw has its count");
+            for (int i = 0; i < one.count; i++)
+                dense += is_dense[one.member[i]];
+        }
+        trio_check(abs(dense - SAMPLES * 2 / 3) < 32, "each member has the same chance");
+    }
+}
+
+// redis_random-7. The members are in a thousandth of the places, so almost every window is empty.
+static void uneven_places_end(void)
+{
+    enum { COUNT = 200 };
+    for (int i = 0, added = 0; added < COUNT; i++) {
+        char name[GR_DECIMAL_BYTES];
+        if (gr_place_of(gr_bytes(name, gr_decimal(i, name))) < GR_PLACES / 1000)
+            added += strcmp(trio_ask(A, "SADD s %d", i), "1") == 0;
+    }
+    static const char *const commands[] = {
+        "SRANDMEMBER s 1", "SRANDMEMBER s 2", "SPOP s 1", "SPOP s 2"};
+    for (size_t i = 0; i < GR_COUNT(commands); i++) {
+        const char *reply = trio_ask(B, "%s", commands[i]);
+        trio_check(
+            reply[0] == '[' && reply[1] != ']' && (strchr(reply, ' ') != NULL) == (i % 2 == 1),
+            "the draw has its count");
+    }
+    trio_everywhere("SCARD s", "197");
+}
+
 int main(void)
 {
     static const struct trio_story story[] = {
         {"draws are independent", draws_are_independent, 2, {0}},
         {"draws from a paged key are independent", paged_draws_are_independent, 2, {0}},
         {"every count is met", every_count_is_met, 2, {0}},
+        {"chances are equal", chances_are_equal, 1, {0}},
+        {"draws end although the places are uneven", uneven_places_end, 2, {0}},
         {"repetitions follow the size", repetitions_follow_the_size, 2, {0}},
     };
     return trio_tell(story, GR_COUNT(story));

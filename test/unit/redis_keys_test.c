@@ -302,7 +302,7 @@ static void standing_in(void **state)
     say("GR.PUT a '' v PW 2\r\n");
     result.ticket = host_take(&host)->ticket;
     gr_redis_result(host.session, &result);
-    expect("-NOREPLICAS write reached 3 of W=2 replicas, 1 of them owners; "
+    expect("-INCOMPLETE write reached 3 of W=2 replicas, 1 of them owners; "
            "it may still take effect\r\n");
 }
 

@@ -27,7 +27,7 @@ static void result_errors(void **state)
     const struct gr_request *each = host_take(&host);
     assert_int_equal(each->w, GR_QUORUM_EACH);
     refuse(each, GR_ERR_WRITE_QUORUM, 4, 4);
-    expect("-NOREPLICAS write reached 3 of W=EACH (4) replicas; it may still take effect\r\n");
+    expect("-INCOMPLETE write reached 3 of W=EACH (4) replicas; it may still take effect\r\n");
     say("SET a b\r\n");
     refuse(host_take(&host), GR_ERR_BUSY, 0, 0);
     expect("-BUSY the node is overloaded; nothing was done, try again\r\n");
@@ -126,7 +126,7 @@ static void first_words(void **state)
         .now = host.wall};
     gr_redis_result(host.session, &late);
     expect(
-        "-NOREPLICAS the request timed out before a reply arrived; it may still take effect\r\n");
+        "-INCOMPLETE the request timed out before a reply arrived; it may still take effect\r\n");
 }
 
 // What relies on a refused word is refused: clients send it before they read the answer.

@@ -29,8 +29,8 @@ enum gr_talk_type {
     GR_TALK_SCRIPT_GET,   // asks for the source of a script: script.name
     GR_TALK_SCRIPT_FLUSH, // empties the script cache
     GR_TALK_SCRIPT_REPLY, // answers either: script, whose name is empty after a flush
-    GR_TALK_REPORT_GET,   // asks for a status report: report.kind, and in report.bytes the user
-    GR_TALK_REPORT,       // answers it: report.kind, and in report.bytes the reply in RESP3
+    GR_TALK_REPORT_GET, // asks for a status report: report.kind, and in report.bytes the user and any arguments
+    GR_TALK_REPORT, // answers it: report.kind, and in report.bytes the reply in RESP3
     GR_TALK_COUNT
 };
 

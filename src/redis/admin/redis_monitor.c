@@ -1,4 +1,4 @@
-// Redis' monitoring commands: SLOWLOG, LATENCY, MEMORY USAGE, ROLE and CLIENT KILL.
+// Redis' monitoring commands: SLOWLOG, LATENCY, MEMORY USAGE and ROLE.
 //
 // Source: redis.io/commands. Reply shapes and error texts match redis-server 7.0.
 //
@@ -159,87 +159,4 @@ GR_REDIS_RUN(role)
     gr_resp_integer(&resp, 0);
     gr_resp_text(&resp, "connect");
     gr_resp_integer(&resp, -1);
-}
-
-// ---- CLIENT KILL -----------------------------------------------------------------------------
-
-// A text whose data is NULL, or a number that is 0, matches every client.
-struct kill {
-    struct gr_redis *own;
-    int64_t id, age_s, killed;
-    struct gr_bytes address, local, user, type;
-    bool spares_own;
-};
-
-static bool differs(struct gr_bytes filter, struct gr_bytes value)
-{
-    return filter.data != NULL && !gr_bytes_equal(filter, value);
-}
-
-static void kill_if_matching(void *arg, struct gr_redis *client)
-{
-    struct kill *kill = arg;
-    const struct gr_redis_host *host = &kill->own->host;
-    int64_t age_ms = host->wall(host->host).ms - client->born.ms;
-    if ((kill->id != 0 && (uint64_t)kill->id != client->id) ||
-        (kill->age_s != 0 && age_ms / 1000 < kill->age_s) ||
-        differs(kill->address, gr_bytes_text(client->address)) ||
-        differs(kill->local, gr_bytes_text(client->local)) ||
-        differs(kill->user, client->user->name) || !gr_redis_client_has_type(client, kill->type) ||
-        (client == kill->own && kill->spares_own))
-        return;
-    kill->killed++;
-    if (client == kill->own)
-        client->ending = true; // after its reply
-    else
-        host->kill(host->host, client);
-}
-
-static void read_filter(
-    struct gr_redis_command *cmd, struct kill *kill, struct gr_bytes name, struct gr_bytes value)
-{
-    if (gr_redis_is(name, "id")) {
-        if (!gr_decimal_read(value, &kill->id) || kill->id < 1)
-            gr_redis_fail(cmd, "ERR client-id should be greater than 0");
-    } else if (gr_redis_is(name, "maxage")) {
-        (void)gr_redis_integer(cmd, value, &kill->age_s);
-    } else if (gr_redis_is(name, "addr")) {
-        kill->address = value;
-    } else if (gr_redis_is(name, "laddr")) {
-        kill->local = value;
-    } else if (gr_redis_is(name, "user")) {
-        kill->user = value;
-        if (gr_users_find(&kill->own->host.shared->users, value) == NULL)
-            gr_redis_fail(cmd, "ERR No such user '%.*s'", GR_TEXT_SHOWN(value));
-    } else if (gr_redis_is(name, "type")) {
-        kill->type = value;
-        gr_redis_check_client_type(cmd, value);
-    } else if (gr_redis_is(name, "skipme") &&
-               (gr_redis_is(value, "yes") || gr_redis_is(value, "no"))) {
-        kill->spares_own = gr_redis_is(value, "yes");
-    } else {
-        gr_redis_fail_syntax(cmd);
-    }
-}
-
-// CLIENT KILL ip:port, or CLIENT KILL filter value [filter value ...]
-GR_REDIS_RUN(client_kill)
-{
-    bool has_filters = cmd->arg_count > 3;
-    struct kill kill = {.own = session, .spares_own = has_filters};
-    if (!has_filters)
-        kill.address = cmd->arg[2];
-    else if (cmd->arg_count % 2 != 0)
-        gr_redis_fail_syntax(cmd);
-    for (uint32_t i = 2; has_filters && i < cmd->arg_count && !cmd->failed; i += 2)
-        read_filter(cmd, &kill, cmd->arg[i], cmd->arg[i + 1]);
-    if (cmd->failed)
-        return;
-    session->host.sessions(session->host.host, kill_if_matching, &kill);
-    if (has_filters)
-        reply_integer(session, cmd, kill.killed);
-    else if (kill.killed == 0)
-        gr_redis_fail(cmd, "ERR No such client");
-    else
-        gr_redis_run_ok(session, cmd);
 }

@@ -13,7 +13,10 @@
 //   redis_context-3  A ticket is the token of one dot, made as for another cluster: no context is taken
 //       for a ticket, nor a ticket for a context.
 //   redis_context-4  In a bucket without siblings (allow_mult = false, or last_write_wins), GR.GET
-//       returns the value that GET returns. GR.PUT then works like SET, and GR.DEL like DEL.
+//       returns the value that GET returns. GR.PUT then works like SET, and GR.DEL like DEL. A strict key still
+//       tests their context (strict_decide-3).
+//   redis_context-5  The GR.PUT of a consistent call (api/commands.h) has the condition NX or XX. A put ignores
+//       both unless its key is strict. It has no acknowledgement if the condition has failed.
 //
 // Owns nothing: see redis.c. Bounds: a token's 64 KiB; TIMEOUT_MS_MAX.
 #include <inttypes.h>
@@ -260,6 +263,14 @@ static bool keeps_latest(const struct gr_redis *session, const struct gr_redis_c
         gr_buckets_find(&session->host.shared->buckets, cmd->key[0].bucket));
 }
 
+// redis_context-4.
+static bool ignores_context(const struct gr_redis *session, const struct gr_redis_command *cmd)
+{
+    return keeps_latest(session, cmd) &&
+           (gr_context_empty(&cmd->ask.context) ||
+               gr_patterns_state(&session->host.shared->patterns, &cmd->key[0]) == GR_PATTERN_OFF);
+}
+
 // GR.GET key [R n] [PR n] [MAXAGE ms] [AFTER context] [TIMEOUT ms] [WITHMETA] [WITHHEADERS]
 GR_REDIS_PREPARE(gr_get)
 {
@@ -368,7 +379,10 @@ GR_REDIS_PREPARE(gr_put)
         cmd->ask.has_metadata = true;
     }
     gr_writer_deinit(&metadata);
-    if (!cmd->failed && (flags_of(cmd)->overwrites || keeps_latest(session, cmd))) {
+    if (!cmd->failed && session->caller.is_consistent) { // redis_context-5
+        cmd->ask.nx = gr_context_empty(&cmd->ask.context);
+        cmd->ask.xx = !cmd->ask.nx;
+    } else if (!cmd->failed && (flags_of(cmd)->overwrites || ignores_context(session, cmd))) {
         cmd->ask.op = GR_OP_UPDATE;
         cmd->ask.verb = GR_VERB_SET;
         cmd->ask.context = GR_CONTEXT_NOTHING;
@@ -381,7 +395,7 @@ GR_REDIS_PREPARE(gr_del)
     cmd->ask.op = GR_OP_PUT;
     cmd->ask.remove = true;
     if (read_options(session, cmd, 3, OPT_WRITE, NULL) && read_key(cmd) &&
-        read_context(session, cmd) && keeps_latest(session, cmd)) {
+        read_context(session, cmd) && ignores_context(session, cmd)) {
         cmd->ask.op = GR_OP_UPDATE;
         cmd->ask.verb = GR_VERB_DELETE;
         cmd->ask.context = GR_CONTEXT_NOTHING;
@@ -391,6 +405,13 @@ GR_REDIS_PREPARE(gr_del)
 GR_REDIS_TAKE(gr_put)
 {
     (void)index;
+    if ((cmd->ask.nx || cmd->ask.xx) && result->acks == 0) { // redis_context-5
+        gr_redis_fail_as(cmd, GR_PREFIX_BADCONTEXT, "%s",
+            cmd->ask.xx ? gr_err_info(GR_ERR_STRICT_CHANGED)->text : GR_API_KEY_EXISTS);
+        cmd->err = GR_ERR_STRICT_CHANGED;
+        cmd->wrote = false;
+        return;
+    }
     struct gr_resp resp = gr_redis_reply(session, cmd);
     if (flags_of(cmd)->with_meta)
         gr_resp_array(&resp, 3);

@@ -1,31 +1,47 @@
 // Random elements of a collection: SRANDMEMBER, HRANDFIELD, ZRANDMEMBER and SPOP.
 //
-// A replica can read only neighbors in the order of places. A window is the elements that follow a random place.
+// A replica can read only neighbors in the order of places. A window is the elements in a range of places that
+// begins at a random one. It has a fixed number of slots, which its elements fill from the first. A draw picks slots,
+// and an empty one yields nothing.
 //
 // Source: redis.io/commands. Error texts and the order of checks match redis-server 7.0.
 //
-//   redis_random-1  A draw takes up to WINDOWS independent windows, and a small share of each. Elements that
-//       are neighbors are thus rarely drawn together. A key that fits one window is drawn from uniformly.
+//   redis_random-1  A draw takes many independent windows, and a small share of each. Elements that
+//       are neighbors are thus rarely drawn together.
 //   redis_random-2  If the windows of a read would have as many elements as the key, it reads the key instead.
 //   redis_random-3  With a negative count, the repetitions follow from the size of the key. Only the distinct
 //       elements are then drawn.
-//   redis_random-4  The windows of an SPOP are the steps of one transaction.
+//   redis_random-4  An SPOP of several members is a transaction, which draws them and then removes them by name. An SPOP
+//       of one member pops a slot.
+//   redis_random-5  Every element has the same chance: the range has a fixed width, so it includes each place equally
+//       often. The width is chosen to fill half of the slots. All are filled in one of 10^12 windows.
+//   redis_random-6  The first request has an almost empty range. It returns the size of a large key. A small key
+//       ignores the range (gr_get_select), so it needs no second request.
+//   redis_random-7  After MISSES_MAX windows in a row without a new element, a window is the next elements at any distance.
+//       Draws thus end even if the places are uneven, as after the removal of the first pages of a scan.
 //
 // Owns: the drawn elements, in the command's page arena. Limits: ANY_MAX elements when repeats are allowed.
 #include "base/hash.h"
 #include "redis/data/redis_collect.h"
 
 enum { ANY_MAX = 1000000, WINDOWS = 16, WINDOW_MIN = 32, WINDOW_USUAL_MAX = 2048, SHARE = 16 };
+enum { SLOTS_MIN = 128, MISSES_MAX = 32 };
 
 struct draw {
-    int64_t count;         // as the client has given it
-    uint32_t wanted, each; // distinct elements: in all, and of one window
+    int64_t count;   // as the client has given it
+    uint32_t wanted; // distinct elements
     struct gr_item *item;
     uint32_t drawn, capacity;
     uint32_t *sequence; // redis_random-3: the item at each position of the reply, or NULL
-    uint32_t *slot;     // a hash table of item numbers from 1
-    size_t slots;
-    bool has_begun;
+    uint32_t
+        *table; // a hash table of item numbers from 1; NULL: the size of the key is not known yet
+    size_t table_size;
+    enum { FIRST, SLOTS, NEIGHBORS, WHOLE, REMOVAL } step; // of the request in flight
+    uint32_t size;                                         // of the key
+    uint32_t slots, picks;                                 // of the window
+    uint32_t misses;                                       // redis_random-7
+    uint32_t popped;                                       // the first items, which need no removal
+    struct gr_request removal;                             // its batches that are not sent yet
 };
 
 static struct draw *draw_of(struct gr_redis_command *cmd)
@@ -33,25 +49,46 @@ static struct draw *draw_of(struct gr_redis_command *cmd)
     return GR_REDIS_STATE(cmd, struct draw);
 }
 
-static void plan(struct draw *draw, uint64_t wanted)
+static uint64_t window_size(uint64_t picks)
 {
-    draw->wanted = (uint32_t)GR_MIN(wanted, (uint64_t)INT32_MAX);
-    draw->each = (draw->wanted + WINDOWS - 1) / WINDOWS;
-}
-
-static uint64_t window_size(const struct draw *draw)
-{
-    uint64_t each = draw->each;
     return GR_MAX(
-        GR_MAX(GR_MIN(SHARE * each, (uint64_t)WINDOW_USUAL_MAX), 2 * each), (uint64_t)WINDOW_MIN);
+        GR_MAX(GR_MIN(SHARE * picks, (uint64_t)WINDOW_USUAL_MAX), 2 * picks), (uint64_t)WINDOW_MIN);
 }
 
-static struct gr_section random_window(struct gr_redis *session, const struct draw *draw)
+static struct gr_section random_range(struct gr_redis *session, uint64_t width)
 {
     struct gr_section section = gr_section_all(GR_ORDER_PLACE);
     section.from.rank = gr_random_below(&session->random, GR_PLACES);
-    section.to.rank = section.from.rank + (draw->wanted > 0 ? GR_PLACES : 0);
-    section.stop = (int64_t)window_size(draw) - 1;
+    section.to.rank = section.from.rank + width;
+    return section;
+}
+
+// The section of the next request. It sets the step.
+static struct gr_section next_window(struct gr_redis *session, struct draw *draw)
+{
+    uint32_t each = (draw->wanted + WINDOWS - 1) / WINDOWS,
+             windows = (draw->wanted + each - 1) / each;
+    if (windows > 1 && draw->size <= windows * window_size(each)) { // redis_random-2
+        draw->step = WHOLE;
+        return gr_section_all(GR_ORDER_PLACE);
+    }
+    draw->picks = GR_MIN(each, draw->wanted - draw->drawn);
+    uint32_t slots = (uint32_t)GR_MAX(window_size(draw->picks), (uint64_t)SLOTS_MIN);
+    if (draw->misses >= MISSES_MAX || draw->size == 0) { // redis_random-7
+        struct gr_section section = random_range(session, GR_PLACES);
+        section.stop = (int64_t)window_size(draw->picks) - 1;
+        draw->step = NEIGHBORS;
+        return section;
+    }
+    struct gr_section section = random_range( // redis_random-5
+        session, draw->size <= slots ? GR_PLACES : GR_PLACES / draw->size * (slots / 2));
+    draw->step = SLOTS;
+    draw->slots = GR_MIN(slots, draw->size);
+    section.stop = draw->slots - 1;
+    if (draw->picks == 1) { // Only that slot is returned.
+        section.start = section.stop = (int64_t)gr_random_below(&session->random, draw->slots);
+        draw->slots = 1;
+    }
     return section;
 }
 
@@ -76,35 +113,162 @@ static void keep(struct gr_redis_command *cmd, const struct gr_item *item)
         gr_arena_copy(&cmd->page, item->name), gr_arena_copy(&cmd->page, item->value), item->rank};
 }
 
+// ---- drawing ---------------------------------------------------------------------------------
+
+// redis_random-3.
+static void begin(struct gr_redis *session, struct gr_redis_command *cmd)
+{
+    struct draw *draw = draw_of(cmd);
+    uint64_t wanted = GR_MIN((uint64_t)GR_MAX(draw->count, 0), (uint64_t)draw->drawn + draw->size);
+    if (draw->count < 0 && draw->size > 0) {
+        draw->sequence = gr_arena_array(&cmd->page, uint32_t, (size_t)-draw->count);
+        for (int64_t i = 0; i < -draw->count; i++) {
+            uint64_t number = gr_random_below(&session->random, draw->size);
+            draw->sequence[i] = (uint32_t)(number < wanted ? number : wanted++);
+        }
+    }
+    draw->wanted = (uint32_t)wanted;
+    draw->table_size = 2 * wanted + 1;
+    draw->table = gr_arena_take_zero(&cmd->page, draw->table_size * sizeof *draw->table);
+}
+
+static void keep_if_new(struct gr_redis_command *cmd, const struct gr_item *item)
+{
+    struct draw *draw = draw_of(cmd);
+    size_t at = gr_hash64(item->name, 1) % draw->table_size;
+    for (; draw->table[at] != 0; at = (at + 1) % draw->table_size)
+        if (gr_bytes_equal(draw->item[draw->table[at] - 1].name, item->name))
+            return;
+    keep(cmd, item);
+    draw->table[at] = draw->drawn;
+}
+
+// Picks distinct slots in a random order, until the draw is complete.
+static void draw_from(struct gr_redis *session, struct gr_redis_command *cmd,
+    const struct gr_result *window, uint32_t slots, uint32_t picks)
+{
+    const struct draw *draw = draw_of(cmd);
+    uint32_t *left = gr_arena_array(&cmd->page, uint32_t, slots);
+    for (uint32_t i = 0; i < slots; i++)
+        left[i] = i;
+    for (; slots > 0 && picks > 0 && draw->drawn < draw->wanted; slots--, picks--) {
+        uint64_t chosen = gr_random_below(&session->random, slots);
+        if (left[chosen] < window->item_count)
+            keep_if_new(cmd, &window->item[left[chosen]]);
+        left[chosen] = left[slots - 1];
+    }
+}
+
+// Takes the result of a read. True: the draw is complete. False: it has failed, or asks again.
+static bool take_window(struct gr_redis *session, struct gr_redis_command *cmd, uint32_t index,
+    const struct gr_result *result)
+{
+    struct draw *draw = draw_of(cmd);
+    if (!gr_redis_typed(cmd, result) ||
+        (result = gr_redis_collect(session, cmd, index, result)) == NULL || cmd->failed)
+        return false;
+    uint32_t count = result->item_count, before = draw->drawn;
+    bool is_all = draw->step == WHOLE || result->value.type == GR_TYPE_NONE ||
+                  (count > 0 && count >= result->value.count) ||
+                  (draw->step == NEIGHBORS && count <= cmd->ask.scope.section->stop);
+    draw->size = is_all ? count : result->value.count;
+    if (draw->table == NULL)
+        begin(session, cmd);
+    if (is_all)
+        draw_from(session, cmd, result, count, count);
+    else if (draw->step != FIRST)
+        draw_from(session, cmd, result, draw->step == SLOTS ? draw->slots : count, draw->picks);
+    if (is_all || draw->drawn == draw->wanted)
+        return true;
+    if (draw->step == SLOTS)
+        draw->misses = draw->drawn > before ? 0 : draw->misses + 1;
+    ask_again(cmd, next_window(session, draw));
+    return false;
+}
+
 // ---- SPOP ------------------------------------------------------------------------------------
 
 GR_REDIS_PREPARE(spop)
 {
-    int64_t count;
+    struct draw *draw = draw_of(cmd);
     if (cmd->arg_count > 3) {
         gr_redis_fail_syntax(cmd);
-    } else if (gr_redis_read_count(cmd, 2, &count)) {
-        plan(draw_of(cmd), (uint64_t)count);
-        struct gr_section section = random_window(session, draw_of(cmd));
-        cmd->ask.limit = draw_of(cmd)->each;
-        cmd->has_batches = gr_redis_ask_section(cmd, &section) && count > 1; // redis_random-4
+    } else if (gr_redis_read_count(cmd, 2, &draw->count)) {
+        struct gr_section section = random_range(session, draw->count != 0); // redis_random-6
+        cmd->ask.limit = (uint32_t)GR_MIN(draw->count, (int64_t)GR_BATCH_ELEMENTS);
+        cmd->has_batches = gr_redis_ask_section(cmd, &section) && draw->count > 1; // redis_random-4
     }
+}
+
+static void set_pops(struct gr_request *request, bool pops)
+{
+    request->op = pops ? GR_OP_UPDATE : GR_OP_GET;
+    request->verb = pops ? GR_VERB_POP : GR_VERB_SET;
+    request->want_old = pops;
+    request->limit = pops;
+}
+
+// True: the command has all its members. The result of a pop lacks the size of the key, so a read follows the first.
+static bool take_pop(struct gr_redis *session, struct gr_redis_command *cmd, uint32_t index,
+    const struct gr_result *result)
+{
+    struct draw *draw = draw_of(cmd);
+    if ((result = gr_redis_collect(session, cmd, index, result)) == NULL)
+        return false;
+    for (uint32_t i = 0; i < result->item_count; i++)
+        keep(cmd, &result->item[i]);
+    draw->popped = draw->drawn;
+    if (draw->drawn == draw->count || !result->existed || draw->step == NEIGHBORS)
+        return true;
+    if (draw->step == FIRST) {
+        set_pops(&cmd->ask, false);
+        ask_again(cmd, random_range(session, 1));
+    } else {
+        draw->misses++;
+        ask_again(cmd, next_window(session, draw));
+    }
+    return false;
+}
+
+// redis_random-4. True: all members that were drawn are removed.
+static bool remove_drawn(struct gr_redis_command *cmd)
+{
+    struct draw *draw = draw_of(cmd);
+    if (draw->step != REMOVAL) {
+        uint32_t count = draw->drawn - draw->popped;
+        struct gr_bytes *name = gr_arena_array(&cmd->page, struct gr_bytes, count);
+        for (uint32_t i = 0; i < count; i++)
+            name[i] = draw->item[draw->popped + i].name;
+        draw->removal = (struct gr_request){.op = GR_OP_UPDATE,
+            .verb = GR_VERB_REMOVE,
+            .key = cmd->key[0],
+            .essential = true, // redis_collect-3
+            .scope = {.type = GR_TYPE_SET, .name = name, .count = gr_names_sort(name, count)}};
+        draw->step = REMOVAL;
+    }
+    if (draw->removal.scope.count == 0)
+        return true;
+    cmd->ask = gr_redis_next_batch(&draw->removal);
+    cmd->again = &cmd->ask;
+    return false;
 }
 
 GR_REDIS_TAKE(spop)
 {
     struct draw *draw = draw_of(cmd);
-    if ((result = gr_redis_collect(session, cmd, index, result)) == NULL)
-        return;
-    for (uint32_t i = 0; i < result->item_count; i++)
-        keep(cmd, &result->item[i]);
-    if (result->item_count == cmd->ask.limit && draw->drawn < draw->wanted) {
-        cmd->ask.limit = GR_MIN(draw->each, draw->wanted - draw->drawn);
-        cmd->ask.essential = true; // redis_collect-3
-        ask_again(cmd, random_window(session, draw));
-        return;
+    bool is_done = false;
+    if (cmd->ask.verb == GR_VERB_POP) {
+        is_done = take_pop(session, cmd, index, result);
+    } else if (draw->count > 1) {
+        is_done = (draw->step == REMOVAL || take_window(session, cmd, index, result)) &&
+                  remove_drawn(cmd);
+    } else { // It is only an estimate, because the key is not locked.
+        draw->size = result->value.count;
+        draw->wanted = 1;
+        set_pops(&cmd->ask, true);
+        ask_again(cmd, next_window(session, draw));
     }
-    if (!gr_redis_items_fit(session, cmd, draw->item, draw->drawn, GR_REDIS_NAMES))
+    if (!is_done || !gr_redis_items_fit(session, cmd, draw->item, draw->drawn, GR_REDIS_NAMES))
         return;
     struct gr_resp resp = gr_redis_reply(session, cmd);
     if (cmd->arg_count == 3)
@@ -134,53 +298,8 @@ GR_REDIS_PREPARE(any)
         gr_redis_fail(cmd,
             "ERR value is out of range: a negative count can return at most %d elements", ANY_MAX);
     } else {
-        plan(draw, GR_MIN((uint64_t)(draw->count < 0 ? -draw->count : draw->count),
-                       (uint64_t)WINDOW_USUAL_MAX));
-        struct gr_section section = random_window(session, draw);
+        struct gr_section section = random_range(session, draw->count != 0); // redis_random-6
         (void)gr_redis_ask_section(cmd, &section);
-    }
-}
-
-// redis_random-3. The key has `size` elements.
-static void begin(struct gr_redis *session, struct gr_redis_command *cmd, uint32_t size)
-{
-    struct draw *draw = draw_of(cmd);
-    uint64_t wanted = GR_MIN((uint64_t)GR_MAX(draw->count, 0), (uint64_t)size);
-    if (draw->count < 0 && size > 0) {
-        draw->sequence = gr_arena_array(&cmd->page, uint32_t, (size_t)-draw->count);
-        for (int64_t i = 0; i < -draw->count; i++) {
-            uint64_t number = gr_random_below(&session->random, size);
-            draw->sequence[i] = (uint32_t)(number < wanted ? number : wanted++);
-        }
-    }
-    plan(draw, wanted);
-    draw->slots = 2 * wanted + 1;
-    draw->slot = gr_arena_take_zero(&cmd->page, draw->slots * sizeof *draw->slot);
-    draw->has_begun = true;
-}
-
-static void keep_if_new(struct gr_redis_command *cmd, const struct gr_item *item)
-{
-    struct draw *draw = draw_of(cmd);
-    size_t at = gr_hash64(item->name, 1) % draw->slots;
-    for (; draw->slot[at] != 0; at = (at + 1) % draw->slots)
-        if (gr_bytes_equal(draw->item[draw->slot[at] - 1].name, item->name))
-            return;
-    keep(cmd, item);
-    draw->slot[at] = draw->drawn;
-}
-
-// Tries the items in a random order, until `until` are drawn.
-static void draw_from(struct gr_redis *session, struct gr_redis_command *cmd,
-    const struct gr_result *window, uint32_t until)
-{
-    uint32_t *left = gr_arena_array(&cmd->page, uint32_t, window->item_count);
-    for (uint32_t i = 0; i < window->item_count; i++)
-        left[i] = i;
-    for (uint32_t count = window->item_count; count > 0 && draw_of(cmd)->drawn < until; count--) {
-        uint64_t chosen = gr_random_below(&session->random, count);
-        keep_if_new(cmd, &window->item[left[chosen]]);
-        left[chosen] = left[count - 1];
     }
 }
 
@@ -211,26 +330,6 @@ static void reply_draw(struct gr_redis *session, struct gr_redis_command *cmd)
 
 GR_REDIS_TAKE(any)
 {
-    struct draw *draw = draw_of(cmd);
-    if (!gr_redis_typed(cmd, result) ||
-        (result = gr_redis_collect(session, cmd, index, result)) == NULL)
-        return;
-    // A small key can arrive whole, whatever the window.
-    int64_t stop = cmd->ask.scope.section->stop;
-    bool is_all = result->item_count <= stop || result->item_count > (uint64_t)stop + 1;
-    uint32_t size = is_all ? result->item_count : GR_MAX(result->value.count, result->item_count);
-    if (!draw->has_begun)
-        begin(session, cmd, size);
-    uint64_t windows = draw->each == 0 ? 0 : (draw->wanted + draw->each - 1) / draw->each;
-    if (!is_all && windows > 1 && size <= windows * window_size(draw)) { // redis_random-2
-        ask_again(cmd, gr_section_all(GR_ORDER_PLACE));
-        return;
-    }
-    uint32_t share = GR_MIN(draw->each, GR_MAX(result->item_count / 2, 1U));
-    draw_from(
-        session, cmd, result, is_all ? draw->wanted : GR_MIN(draw->drawn + share, draw->wanted));
-    if (is_all || draw->drawn == draw->wanted)
+    if (take_window(session, cmd, index, result))
         reply_draw(session, cmd);
-    else
-        ask_again(cmd, random_window(session, draw));
 }

@@ -8,6 +8,8 @@
 //
 //   redis_zset-1  A member that one ZADD names twice gets the score that Redis would leave. With CH each
 //       change counts, so the repetitions are separate writes.
+//   redis_zset-2  An increment is added to a share if a gr_number keeps its value within SHARE_ERROR_MAX. Otherwise a
+//       transaction reads the score, and writes the sum as ZADD does.
 //
 // Owns nothing: see redis.c.
 #include <errno.h>
@@ -45,21 +47,73 @@ static bool read_score(struct gr_redis_command *cmd, struct gr_bytes text, doubl
 
 // ---- ZINCRBY, and ZADD with INCR -------------------------------------------------------------
 
+// Every increment from 0.001 to the limit of a gr_number is within it.
+static constexpr double SHARE_ERROR_MAX = 1e-14;
+
+// redis_zset-2. False: the increment does not fit a share.
+static bool read_share(struct gr_bytes text, double amount, gr_number *ret)
+{
+    return gr_number_read(text, ret) && gr_number_fits(*ret, false) &&
+           fabs((double)*ret / (double)GR_NUMBER_ONE - amount) <= SHARE_ERROR_MAX * fabs(amount);
+}
+
+// The state of an increment that does not fit a share.
+struct sum {
+    struct gr_request write;
+    struct gr_bytes rank;
+    double score; // the increment, and after the read the sum
+};
+
 static void ask_increment(struct gr_redis_command *cmd, uint32_t at)
 {
     double amount;
+    gr_number share;
     if (!read_score(cmd, cmd->arg[at], &amount))
         return;
-    if (!gr_number_read(cmd->arg[at], &cmd->ask.amount) ||
-        !gr_number_fits(cmd->ask.amount, false)) {
-        gr_redis_fail(cmd, "ERR an increment must be a decimal number in the range of INCRBYFLOAT; "
-                           "use ZADD to set other scores");
+    bool is_share = read_share(cmd->arg[at], amount, &share);
+    if (!is_share)
+        gr_redis_keep_words(cmd);
+    cmd->ask.scope = (struct gr_scope){.type = GR_TYPE_ZSET, .name = &cmd->arg[at + 1], .count = 1};
+    if (!gr_redis_name_fits(cmd, cmd->arg[at + 1]) || !gr_redis_key(cmd))
+        return;
+    if (is_share) {
+        cmd->ask.verb = GR_VERB_ADD;
+        cmd->ask.add = GR_ADD_DECIMAL;
+        cmd->ask.amount = share;
         return;
     }
-    cmd->ask.verb = GR_VERB_ADD;
-    cmd->ask.add = GR_ADD_DECIMAL;
-    cmd->ask.scope = (struct gr_scope){.type = GR_TYPE_ZSET, .name = &cmd->arg[at + 1], .count = 1};
-    (void)(gr_redis_name_fits(cmd, cmd->arg[at + 1]) && gr_redis_key(cmd));
+    *GR_REDIS_STATE(cmd, struct sum) = (struct sum){.write = cmd->ask, .score = amount};
+    cmd->ask = (struct gr_request){.op = GR_OP_GET, .scope = cmd->ask.scope};
+    cmd->has_batches = true;
+}
+
+// redis_zset-2. The write tests the conditions of ZADD.
+static void take_sum(
+    struct gr_redis *session, struct gr_redis_command *cmd, const struct gr_result *result)
+{
+    struct sum *sum = cmd->state;
+    struct gr_resp resp = gr_redis_reply(session, cmd);
+    if (result->op != GR_OP_GET) {
+        if (result->written)
+            gr_resp_double(&resp, sum->score);
+        else
+            gr_resp_null(&resp);
+        return;
+    }
+    if (!gr_redis_typed(cmd, result))
+        return;
+    const struct gr_item *member = gr_redis_find_item(result, cmd->ask.scope.name);
+    if (member != NULL && !sum->write.nx)
+        sum->score += gr_rank_score(member->rank);
+    if (isnan(sum->score)) {
+        gr_redis_fail(cmd, "ERR resulting score is not a number (NaN)");
+        return;
+    }
+    sum->rank = gr_rank_join(&cmd->arena, gr_score_rank(sum->score), gr_bytes(NULL, 0));
+    sum->write.verb = GR_VERB_INSERT;
+    sum->write.values = &sum->rank;
+    sum->write.key = cmd->key[0];
+    cmd->again = &sum->write;
 }
 
 // ---- ZADD ------------------------------------------------------------------------------------
@@ -171,6 +225,10 @@ GR_REDIS_TAKE(zadd)
 {
     if (cmd->ask.verb == GR_VERB_INSERT) {
         gr_redis_take_batch(session, cmd, index, result);
+        return;
+    }
+    if (cmd->ask.op == GR_OP_GET) {
+        take_sum(session, cmd, result);
         return;
     }
     struct gr_resp resp = gr_redis_reply(session, cmd);

@@ -50,6 +50,8 @@ void gr_reports_init(struct gr_server *server);
 void gr_reports_close(struct gr_server *server);
 void gr_reports_ask(struct gr_server *server, uint64_t id, enum gr_report report,
     struct gr_bytes user, gr_reports_done *done);
+// gr_redis_host.kill_on_peers.
+void gr_reports_kill(void *host, struct gr_redis *session, struct gr_bytes filters);
 
 typedef void gr_demo_done(void *session, struct gr_bytes answer);
 void gr_demo_ask(struct gr_server *server, uint64_t id, const char *line, gr_demo_done *done);

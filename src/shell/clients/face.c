@@ -262,7 +262,7 @@ static void info(void *host, struct gr_metrics *ret_info)
     }
     *ret_info = (struct gr_metrics){
         .run_id = server->this_run,
-        .scripts = clients->scripts.known.count,
+        .scripts = clients->scripts.by_name.count,
         .horizon = horizon,
         .horizon_s = (uv_now(&server->loop) - server->called.at_ms) / 1000,
         .horizon_twice =
@@ -413,6 +413,7 @@ struct gr_redis_host gr_face_host(struct gr_server *server)
         .settings = settings,
         .sessions = gr_face_sessions,
         .kill = gr_face_kill,
+        .kill_on_peers = gr_reports_kill,
         .warn = warn,
         .node = node,
         .now = now,

@@ -1,9 +1,10 @@
-// Collects a status report from every member, for the admin routes and the console.
+// Collects a status report from every member, for the admin routes, the console and CLIENT KILL.
 //
 // A request goes over the peer links. Each member runs the report's command on a command session of
 // its own, and sends the reply back.
 //
-//   reports-1  A member runs only the read-only commands of enum gr_report, as the user who asked.
+//   reports-1  A member runs only the commands of enum gr_report, as the user who asked. In a request, the
+//       arguments follow the user's name, each behind a space.
 //   reports-2  A request ends when all members have answered, or after TIMEOUT_MS.
 //
 // Owns: server->clients.reports. Limits: one request for each connection, and one reply of at most
@@ -27,12 +28,15 @@ static const char no_answer[] = "the node did not answer within 1 s";
 
 // reports-1. The reply, in `arena`.
 static struct gr_bytes run(
-    struct gr_server *server, enum gr_report kind, struct gr_bytes user, struct gr_arena *arena)
+    struct gr_server *server, enum gr_report kind, struct gr_bytes request, struct gr_arena *arena)
 {
+    struct gr_bytes user = gr_text_cut(&request, ' ');
     struct gr_bytes word[WORDS_MAX], rest = gr_bytes_text(gr_report_command(kind));
     struct gr_api_call call = {.word = word};
     while (rest.size > 0)
         word[call.count++] = gr_text_cut(&rest, ' ');
+    while (kind == GR_REPORT_KILL && request.size > 0 && call.count < WORDS_MAX)
+        word[call.count++] = gr_text_cut(&request, ' ');
     struct gr_redis *session =
         gr_redis_new(&server->clients.host, &(struct gr_redis_config){.address = "", .local = ""});
     struct gr_bytes reply = gr_bytes_text("-NOPERM the node does not know this user yet\r\n");
@@ -88,7 +92,7 @@ void gr_reports_ask(struct gr_server *server, uint64_t id, enum gr_report report
     for (uint16_t i = 0; i < ring->member_count; i++) {
         uint16_t member = request->member[i];
         const char *name = ring->member[member].name;
-        if (ring->member[member].gone)
+        if (ring->member[member].gone || (member == 0 && report == GR_REPORT_KILL))
             continue;
         struct gr_member_report *entry = &request->report[request->count];
         request->member[request->count++] = member;
@@ -104,6 +108,25 @@ void gr_reports_ask(struct gr_server *server, uint64_t id, enum gr_report report
     }
     gr_list_append(&reports->requests, &request->link);
     uv_timer_start(&reports->timer, on_timer, 0, CHECK_MS);
+}
+
+static void on_killed(void *session, const struct gr_member_report *report, uint32_t count)
+{
+    gr_redis_killed(session, report, count);
+}
+
+// The session has closed the connections of this node itself.
+void gr_reports_kill(void *host, struct gr_redis *session, struct gr_bytes filters)
+{
+    struct gr_bytes user = gr_redis_user_name(session);
+    struct gr_writer request;
+    gr_writer_init(&request, user.size + 1 + filters.size);
+    gr_write_bytes(&request, user);
+    gr_write_u8(&request, ' ');
+    gr_write_bytes(&request, filters);
+    gr_reports_ask(
+        host, gr_redis_id(session), GR_REPORT_KILL, gr_writer_bytes(&request), on_killed);
+    gr_writer_deinit(&request);
 }
 
 static void take_report(struct gr_server *server, uint16_t member, const struct gr_talk *talk)

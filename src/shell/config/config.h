@@ -84,7 +84,7 @@
         "memory limit for the command and reply buffers of all clients")                           \
     X(IO_THREADS, "io_threads", RANGE(INTEGER, 0, GR_IO_THREADS_MAX), "1",                         \
         "number of threads for client sockets and their TLS")                                      \
-    X(QUEUE_WAIT_MAX, "queue_wait_max", RANGE(DURATION, 1, 60000), "5s",                           \
+    X(QUEUE_WAIT_MAX, "queue_wait_max", RANGE(DURATION, 1, 60000), "2s",                           \
         "maximum queueing time before a request fails with BUSY")                                  \
     X(BACKGROUND_TARGET, "background_target", RANGE(DURATION, 1, 60000), "50ms",                   \
         "scale of the delay that background work may add to requests")                             \

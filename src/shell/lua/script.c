@@ -20,6 +20,8 @@
 //       quadratic time. The script can therefore pause at each argument and reply element.
 //   script-6  After PATIENT_SECONDS a script runs for as long as it pauses. Otherwise one busy client would make a
 //       script of two seconds exceed SECONDS_MAX. Only one script at a time does so, because two would fill the loop.
+//   script-7  A cached script is evicted only by scripts of the same origin. Clients of SCRIPT LOAD rely on the cache,
+//       whereas EVAL can bring a new script each time. A peer does not say which origin its copy has.
 //
 //   start -step-> running -call, pause-> waiting -step-> running ... -> done, failed
 //   end: allowed in any state
@@ -39,7 +41,7 @@
 
 enum {
     SOURCE_BYTES_MAX = GR_TALK_SCRIPT_BYTES_MAX,
-    KNOWN_BYTES_MAX = 32 << 20, // over it those go that were not used for longest
+    KNOWN_BYTES_MAX = 32 << 20, // for each origin; the least recently used scripts are evicted
     STEPS_MAX = 20000000,
     SECONDS_MAX = 30,
     PATIENT_SECONDS = 5,
@@ -66,6 +68,7 @@ struct known {
     struct gr_map_node by_name;
     struct gr_list_node link;
     char name[GR_SCRIPT_NAME_BYTES];
+    enum gr_script_origin origin;
     struct gr_writer code;
     size_t source_size;
     uint8_t source[]; // for peers that ask
@@ -98,20 +101,41 @@ static bool has(void *host, const char *name)
     return find(host, name) != NULL;
 }
 
-static void forget_down_to(struct gr_scripts *scripts, size_t bytes)
+static size_t bytes_of(const struct known *known)
 {
-    while (scripts->known_bytes > bytes) {
-        struct known *known = GR_CONTAINER(gr_list_take(&scripts->known), struct known, link);
-        scripts->known_bytes -= sizeof *known + known->source_size + known->code.capacity;
+    return sizeof *known + known->source_size + known->code.capacity;
+}
+
+static void unlist(struct gr_scripts *scripts, struct known *known)
+{
+    gr_list_remove(&scripts->known[known->origin], &known->link);
+    scripts->known_bytes[known->origin] -= bytes_of(known);
+}
+
+static void forget_down_to(struct gr_scripts *scripts, enum gr_script_origin origin, size_t bytes)
+{
+    while (scripts->known_bytes[origin] > bytes) {
+        struct known *known = GR_CONTAINER(scripts->known[origin].first, struct known, link);
+        unlist(scripts, known);
         gr_map_remove(&scripts->by_name, &known->by_name);
         gr_writer_deinit(&known->code);
         gr_hook_memory(known, 0);
     }
 }
 
+// script-7. It becomes the most recently used script of that origin.
+static void enlist(struct gr_scripts *scripts, struct known *known, enum gr_script_origin origin)
+{
+    forget_down_to(scripts, origin, KNOWN_BYTES_MAX);
+    known->origin = origin;
+    gr_list_append(&scripts->known[origin], &known->link);
+    scripts->known_bytes[origin] += bytes_of(known);
+}
+
 static void flush(void *host)
 {
-    forget_down_to(host, 0);
+    for (enum gr_script_origin origin = 0; origin < GR_SCRIPT_ORIGINS; origin++)
+        forget_down_to(host, origin, 0);
 }
 
 static int keep_code(lua_State *lua, const void *piece, size_t size, void *code)
@@ -125,19 +149,22 @@ static int keep_code(lua_State *lua, const void *piece, size_t size, void *code)
 static void name_source(const struct gr_scripts *scripts, struct gr_bytes source, char *ret_name)
 {
     enum { RECENT = 4 };
-    const struct gr_list_node *link = scripts->known.last;
-    for (int i = 0; i < RECENT && link != NULL; i++, link = link->before) {
-        const struct known *known = GR_CONTAINER(link, struct known, link);
-        if (gr_bytes_equal(source, gr_bytes(known->source, known->source_size))) {
-            memcpy(ret_name, known->name, sizeof known->name);
-            ret_name[GR_SCRIPT_NAME_BYTES] = 0;
-            return;
+    for (enum gr_script_origin origin = 0; origin < GR_SCRIPT_ORIGINS; origin++) {
+        const struct gr_list_node *link = scripts->known[origin].last;
+        for (int i = 0; i < RECENT && link != NULL; i++, link = link->before) {
+            const struct known *known = GR_CONTAINER(link, struct known, link);
+            if (gr_bytes_equal(source, gr_bytes(known->source, known->source_size))) {
+                memcpy(ret_name, known->name, sizeof known->name);
+                ret_name[GR_SCRIPT_NAME_BYTES] = 0;
+                return;
+            }
         }
     }
     gr_script_sha1(source, ret_name);
 }
 
-static bool load(void *host, struct gr_bytes source, char *ret_name, char *why)
+static bool load(
+    void *host, struct gr_bytes source, enum gr_script_origin origin, char *ret_name, char *why)
 {
     struct gr_scripts *scripts = host;
     // The size limit also prevents CVE-2025-46819, an integer overflow in the lexer.
@@ -154,7 +181,12 @@ static bool load(void *host, struct gr_bytes source, char *ret_name, char *why)
         return false;
     }
     name_source(scripts, source, ret_name);
-    if (has(scripts, ret_name))
+    struct known *known = find(scripts, ret_name);
+    if (known != NULL && origin >= known->origin && origin != GR_SCRIPT_EVALUATED) {
+        unlist(scripts, known);
+        enlist(scripts, known, origin);
+    }
+    if (known != NULL)
         return true;
     lua_State *lua = luaL_newstate();
     gr_assert(lua != NULL);
@@ -162,8 +194,7 @@ static bool load(void *host, struct gr_bytes source, char *ret_name, char *why)
     lua_gc(lua, LUA_GCSTOP, 0);
     bool good = luaL_loadbuffer(lua, (const char *)source.data, source.size, "@user_script") == 0;
     if (good) {
-        forget_down_to(scripts, KNOWN_BYTES_MAX);
-        struct known *known = gr_hook_memory(NULL, sizeof *known + source.size);
+        known = gr_hook_memory(NULL, sizeof *known + source.size);
         *known = (struct known){.source_size = source.size};
         if (source.size > 0)
             memcpy(known->source, source.data, source.size);
@@ -172,8 +203,7 @@ static bool load(void *host, struct gr_bytes source, char *ret_name, char *why)
         lua_dump(lua, keep_code, &known->code);
         gr_assert(!known->code.bad);
         gr_map_insert(&scripts->by_name, &known->by_name, hash_of(ret_name));
-        gr_list_append(&scripts->known, &known->link);
-        scripts->known_bytes += sizeof *known + known->source_size + known->code.capacity;
+        enlist(scripts, known, origin);
     } else {
         snprintf(why, GR_SCRIPT_WHY_BYTES, "ERR Error compiling script (new function): %s",
             lua_tostring(lua, -1));
@@ -194,7 +224,8 @@ bool gr_scripts_accept(struct gr_scripts *scripts, const char *name, struct gr_b
 {
     char actual[GR_SCRIPT_NAME_BYTES + 1], why[GR_SCRIPT_WHY_BYTES];
     gr_script_sha1(source, actual);
-    return memcmp(actual, name, GR_SCRIPT_NAME_BYTES) == 0 && load(scripts, source, actual, why);
+    return memcmp(actual, name, GR_SCRIPT_NAME_BYTES) == 0 &&
+           load(scripts, source, GR_SCRIPT_FETCHED, actual, why);
 }
 
 // ---- on the script's stack -------------------------------------------------------------------
@@ -400,8 +431,8 @@ static struct gr_script *start(void *host, const char *name, const struct gr_byt
     struct gr_scripts *scripts = host;
     struct known *known = find(scripts, name);
     gr_assert(known != NULL && keys <= count);
-    gr_list_remove(&scripts->known, &known->link);
-    gr_list_append(&scripts->known, &known->link);
+    gr_list_remove(&scripts->known[known->origin], &known->link);
+    gr_list_append(&scripts->known[known->origin], &known->link);
     struct gr_script *script = gr_script_take(scripts);
     if (script == NULL)
         return NULL;

@@ -22,8 +22,8 @@ struct gr_scripts {
     struct gr_redis_scripts face;     // what sessions are given
     struct gr_scripts_host host;
     struct gr_map by_name;
-    struct gr_list known; // the one that was used last is last
-    size_t known_bytes, running_bytes;
+    struct gr_list known[GR_SCRIPT_ORIGINS]; // script-7; the one that was used last is last
+    size_t known_bytes[GR_SCRIPT_ORIGINS], running_bytes;
     struct gr_list idle; // Lua states, the most recently used one last
     uint32_t unused;     // idle states that no script has needed since the last trim
     struct gr_random random;

@@ -4,7 +4,8 @@
 //
 //   integer <-> number     bulk <-> string     array <-> table     nil <-> false     true -> 1
 //   status <-> {ok = ...}     error <-> {err = ...}
-//   {double = ...}, {big_number = ...}, {map = ...}, {set = ...} -> that type, or its RESP2 form
+//   {double = ...}, {big_number = ...}, {map = ...}, {set = ...},
+//   {verbatim_string = {format = ..., string = ...}} -> that type, or its RESP2 form
 //
 // Owns nothing. Limits: DEPTH_MAX nested tables in a result; LOGS_MAX log lines per execution.
 #include <stdio.h>
@@ -243,7 +244,10 @@ static int acl_check_cmd(lua_State *lua)
 
 static int setresp(lua_State *lua)
 {
-    return luaL_checkint(lua, 1) == 2 ? 0 : luaL_error(lua, "only RESP2 is supported in scripts");
+    if (luaL_checkint(lua, 1) == 2)
+        return 0;
+    gr_script_of(lua)->exceeded = "ERR only RESP2 is supported in scripts";
+    return luaL_error(lua, "only RESP2 is supported in scripts");
 }
 
 void gr_box_redis(lua_State *lua)
@@ -319,6 +323,19 @@ static void write_big_number(const struct gr_resp *resp, struct gr_bytes digits)
         *at = *at == '\r' || *at == '\n' ? ' ' : *at;
 }
 
+// False: the value on top of the stack is not a table with a complete verbatim string.
+static bool write_verbatim(lua_State *lua, const struct gr_resp *resp)
+{
+    int top = lua_gettop(lua);
+    char format[TEXT_BYTES];
+    bool is_verbatim = push_field(lua, "verbatim_string", LUA_TTABLE) &&
+                       has_text(lua, "format", format) && push_field(lua, "string", LUA_TSTRING);
+    if (is_verbatim)
+        gr_resp_verbatim_as(resp, format, bytes_at(lua, -1));
+    lua_settop(lua, top);
+    return is_verbatim;
+}
+
 static void write_value(lua_State *lua, const struct gr_resp *resp, int depth);
 
 // Writes the table on top of the stack as a map, or its keys as a set.
@@ -383,7 +400,7 @@ static void write_value(lua_State *lua, const struct gr_resp *resp, int depth)
     } else if (has_text(lua, "ok", text)) {
         gr_resp_simple(resp, text);
     } else if (lua_istable(lua, -1)) {
-        if (!write_typed(lua, resp, depth))
+        if (!write_typed(lua, resp, depth) && !write_verbatim(lua, resp))
             write_array(lua, resp, depth);
     } else if (lua_isboolean(lua, -1) && lua_toboolean(lua, -1)) {
         gr_resp_integer(resp, 1);

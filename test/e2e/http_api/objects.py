@@ -149,6 +149,17 @@ def bad_requests(cases: Cases, demo: Demo) -> None:
         expect(cases, web.ask(method, f"{path}?{query}", body), 200 if method == "GET" else 204, f"{method} ?{query}")
         for name in re.findall(r"(\w+)=", query):
             expect(cases, web.ask(method, f"{path}?{name}=x", body), 400, f"{method} ?{name}=x", f"parameter {name} ")
+    for method, target, reason in (
+            ("PUT", f"{path}?ttl=60", "X-Gramme-Expires-In"), ("PUT", f"{path}?w=1&max_age=1", "'max_age'"),
+            ("PUT", f"{path}?%77=3", "unknown parameter"), ("PUT", f"{path}?sloppy_quorum=false", "pr and pw"),
+            ("PUT", f"{path}?sync_on_write=all", "use dw"), ("GET", f"{path}?n_val=1", "replication factor"),
+            ("GET", f"{path}?=1", "unknown parameter"), ("GET", f"{KEYS}?keys=true&prefix=a", "'prefix'"),
+            ("GET", "/buckets?buckets=true&keys=true", "'keys'"), ("GET", "/v1/key?key=a&max_age=1", "'max_age'"),
+            ("DELETE", f"{KEYS.removesuffix('/keys')}?dry_run=true", "'dry_run'")):
+        expect(cases, web.ask(method, target, "v" if method == "PUT" else None), 400, f"{method} {target}", reason)
+    for target in (f"{KEYS}/twins?vtag=x&w=1&&rw=1&returnbody=true&sloppy_quorum=true&n_val=3&sync_on_write=all&",
+                   f"{KEYS}?keys=true&props=false", "/buckets/b/props?props=true&keys=false", "/readyz?verbose"):
+        expect(cases, web.get(target), 404 if "vtag" in target else 200, f"GET {target} is accepted")
     expect(cases, web.get(f"{path}?r=4"), 400, "a quorum above N", "replication factor")
     expect(cases, web.put(path, "v", Content_Type=""), 400, "a write without Content-Type", "Content-Type")
     expect(cases, web.put(path, "v", X_Riak_Vclock="!"), 400, "a malformed context", "context")
@@ -190,6 +201,8 @@ def quorums(cases: Cases, demo: Demo) -> None:
     demo.tell("kill", "3")
     wait_until(lambda: web.get("/v1/members").json()[2]["seen"] == "down", 30, "n1 sees that n3 is down")
     expect(cases, web.get(path), 200, "the default quorum with one node down")
+    expect(cases, web.get(f"{path}-absent?notfound_ok=false"), 503, "notfound_ok=false needs all replicas")
+    expect(cases, web.get(f"{path}-absent?notfound_ok=false&basic_quorum=true"), 404, "or a majority")
     for query in ("r=all", "pr=3", "node_confirms=3"):
         failed = web.get(f"{path}?{query}")
         cases.ok(failed.status == 503 and re.search("got/wanted: [0-2]/3", failed.text), f"503: GET ?{query}", failed)

@@ -131,6 +131,38 @@ def check_http(cases: Cases, nodes: Nodes) -> None:
                 "a PUT replaces no collection, and one above the limit gets 413")
 
 
+def check_consistent(cases: Cases, nodes: Nodes) -> None:
+    web, other = nodes.web(1), nodes.web(2)
+    for allow_mult in (False, True):
+        cases.equal(web.put("/buckets/all/props", {"props": {"allow_mult": allow_mult}}).status, 204,
+                    f"allow_mult is {allow_mult}")
+        path = f"/buckets/all/keys/consistent-{allow_mult}"
+        cases.equal([web.put(path, "first").status, other.put(path, "second").status, web.get(path).text],
+                    [204, 412, "first"], "without a context, a PUT to a consistent bucket only creates")
+        old = web.get(path).context
+        cases.equal([web.put(path, "third", X_Riak_Vclock=old).status, other.put(path, "x", X_Riak_Vclock=old).status,
+                     web.put(path, "x", X_Riak_Vclock=old, If_Match="*").status,
+                     web.delete(path, X_Riak_Vclock=old).status, web.get(path).text],
+                    [204, 412, 412, 412, "third"], "a write with an outdated context gets 412")
+        token = old.translate(str.maketrans("+/", "-_", "="))
+        replies = nodes.ask_each(1, [("GR.BUCKET", "USE", "all"), ("GR.PUT", f"consistent-{allow_mult}", token, "x")])
+        cases.ok(str(replies[1]).startswith("BADCONTEXT the strict key has changed"), "GR.PUT is refused too", replies)
+        last = web.put(f"{path}?returnbody=true", "fourth", If_Match="*")
+        cases.equal([last.text, web.delete(path, X_Riak_Vclock=last.context).status,
+                     web.put(path, "x", X_Riak_Vclock=last.context).status, web.get(path).headers["X-Riak-Vclock"]],
+                    ["fourth", 204, 412, None], "If-Match: * replaces any value, and an update revives no deleted key")
+        created = web.put(f"{path}-chain", "a")
+        updated = other.put(f"{path}-chain", "b", X_Riak_Vclock=created.context)
+        refused = web.put(f"{path}-chain", "c")
+        cases.equal([updated.status, web.put(f"{path}-chain", "d", X_Riak_Vclock=created.context).status,
+                     web.put(f"{path}-chain", "e", If_None_Match='"other"').status, refused.text[:14],
+                     refused.headers["X-Gramme-Outcome"],
+                     web.put(f"{path}-chain", "f", X_Riak_Vclock=updated.context).status],
+                    [204, 412, 412, "the key exists", "rejected", 204], "the context of a write allows the next one")
+        statuses = in_parallel(RACERS, lambda racer: nodes.web(1 + racer % 3).put(path, "again").status)
+        cases.equal(sorted(statuses), [204] + [412] * (RACERS - 1), "one of several concurrent PUTs creates it again")
+
+
 def check_flushes(cases: Cases, nodes: Nodes) -> None:
     keys = [f"{kind}:flushed{i}" for kind in ("s", "plain") for i in range(20)]
     named: list[tuple[Any, ...]] = [("GR.BUCKET", "USE", "all"), ("SET", "kept", 1)]
