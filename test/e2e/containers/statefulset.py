@@ -291,12 +291,17 @@ def run_rollout(answer: Callable[[str, int, list[str]], tuple[int, object]]) -> 
 def roll_while_down(cases: Cases, pods: StatefulSet, application: Application) -> None:
     deleted: dict[int, list[int]] = {}
     login: list[str] = []
+    observed = [1, 1, 2]  # The controller sees generation 2 of the manifest late.
 
     def answer(verb: str, ordinal: int, words: list[str]) -> tuple[int, object]:
         if verb == "get" and words[0] == "pod":
             return 0, "new" if ordinal in deleted else "old"
+        if verb == "get" and "observedGeneration" in words[-1]:
+            return 0, observed.pop(0) if len(observed) > 1 else observed[0]
+        if verb == "get" and "updateRevision" in words[-1]:
+            return 0, "old" if observed[0] == 1 else "new"
         if verb == "get":
-            return 0, pods.spec["replicas"] if "replicas" in words[-1] else "new"
+            return 0, pods.spec["replicas"] if "replicas" in words[-1] else 2
         if verb == "exec":
             done = pods.pods[ordinal].exec(*words[2:], *login)
             if done.returncode != 0 and 0 not in pods.pods:
@@ -316,7 +321,8 @@ def roll_while_down(cases: Cases, pods: StatefulSet, application: Application) -
     cases.equal((pods.spec["updateStrategy"]["type"], run_rollout(answer), list(deleted.items())),
                 ("OnDelete", 0, once),
                 "a rollout that begins while pod 0 is down deletes each pod only while all three serve")
-    cases.equal((run_rollout(answer), list(deleted.items())), (0, once), "a repeated rollout deletes no pod")
+    cases.equal((run_rollout(answer), list(deleted.items())), (3, once),
+                "a repeated rollout deletes no pod, and does not report success")
     login += ["--user", "nobody"]
     cases.equal(run_rollout(answer), 1, "a failed login ends the rollout")
 
