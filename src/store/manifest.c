@@ -1,8 +1,9 @@
-// Writes a RocksDB manifest that lists all tables of a directory, for a rescue (rescue.c).
+// Writes a RocksDB manifest that lists the tables of a directory, for a rescue (rescue.c).
 //
-//   manifest-1  All tables are in level 0, with the widest key range and without sequence numbers. RocksDB accepts that
-//       for any set of tables. A scan merges them by the sequence number of each row, so it returns the latest version.
-//       A point read would not.
+//   manifest-1  The levels say nothing about the age of a table, and tables have no sequence numbers. A scan merges them
+//       by the sequence number of each row, so it returns the latest version. A point read would not.
+//   manifest-2  A scan keeps every table of level 0 open, but only one of each other level. Each table therefore goes to
+//       the first level in which it overlaps no other. Level 0 gets only those that fit nowhere.
 //
 // The file is a log (wal.c) with one record of tagged fields (RocksDB's db/version_edit.cc).
 #include "store/manifest.h"
@@ -13,14 +14,13 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/stat.h>
 #include <unistd.h>
 
 #include "store/wal.h"
 
 enum { COMPARATOR = 1, FIRST_LOG = 2, NEXT_FILE = 3, LAST_SEQUENCE = 4, NEW_TABLE = 100 };
 enum { WHOLE = 1, FIRST = 2, MIDDLE = 3, LAST = 4, FRAGMENT_HEAD_BYTES = 7 };
-enum { KEY_END_BYTES = 16, NAME_BYTES = 32 };
+enum { NAME_BYTES = 32 };
 
 static const uint64_t sequence_max = UINT64_C(1) << 55;
 
@@ -55,33 +55,50 @@ static void write_field(struct gr_writer *edit, uint64_t tag, uint64_t value)
     gr_write_varint(edit, value);
 }
 
-// A row key of `size` bytes 0xff, with the sequence number and the type of a value.
-static void write_bound(struct gr_writer *edit, size_t size, uint64_t sequence)
+// A row key with a sequence number and the type of a value.
+static void write_bound(struct gr_writer *edit, struct gr_bytes key, uint64_t sequence)
 {
-    gr_write_varint(edit, size + sizeof(uint64_t));
-    for (size_t i = 0; i < size; i++)
-        gr_write_u8(edit, UINT8_MAX);
+    gr_write_varint(edit, key.size + sizeof(uint64_t));
+    gr_write_bytes(edit, key);
     gr_write_u64(edit, sequence << 8 | 1);
 }
 
-// Returns a file number that is not used yet.
-static uint64_t write_tables(struct gr_writer *edit, DIR *list)
+static int compare_tables(const void *a, const void *b)
+{
+    const struct gr_manifest_table *left = a, *right = b;
+    return gr_bytes_compare(left->first, right->first);
+}
+
+// manifest-2.
+static void write_tables(struct gr_writer *edit, struct gr_manifest_table *table, size_t count)
+{
+    const struct gr_manifest_table *last[GR_MANIFEST_LEVELS] = {NULL};
+    if (count > 0)
+        qsort(table, count, sizeof *table, compare_tables);
+    for (size_t i = 0; i < count; i++) {
+        size_t level = 1;
+        while (level < GR_MANIFEST_LEVELS && last[level] != NULL &&
+               gr_bytes_compare(last[level]->last, table[i].first) >= 0)
+            level++;
+        level %= GR_MANIFEST_LEVELS;
+        last[level] = &table[i];
+        write_field(edit, NEW_TABLE, level);
+        gr_write_varint(edit, table[i].number);
+        gr_write_varint(edit, table[i].bytes);
+        write_bound(edit, table[i].first, sequence_max);
+        write_bound(edit, table[i].last, 0);
+        gr_write_varint(edit, 0); // its first and last sequence numbers
+        gr_write_varint(edit, 0);
+    }
+}
+
+static uint64_t find_unused_number(DIR *list)
 {
     uint64_t next = 1;
     for (const struct dirent *item; (item = readdir(list)) != NULL;) {
-        char *end = NULL;
-        struct stat about;
-        uint64_t number = strtoull(item->d_name, &end, 10);
+        const char *dash = strchr(item->d_name, '-');
+        uint64_t number = strtoull(dash != NULL ? dash + 1 : item->d_name, NULL, 10);
         next = GR_MAX(next, number + 1);
-        if (strcmp(end, ".sst") != 0 || fstatat(dirfd(list), item->d_name, &about, 0) != 0)
-            continue;
-        write_field(edit, NEW_TABLE, 0); // the level
-        gr_write_varint(edit, number);
-        gr_write_varint(edit, (uint64_t)about.st_size);
-        write_bound(edit, 0, sequence_max);
-        write_bound(edit, KEY_END_BYTES, 0);
-        gr_write_varint(edit, 0); // its first and last sequence numbers
-        gr_write_varint(edit, 0);
     }
     return next;
 }
@@ -97,7 +114,7 @@ static int write_file(DIR *list, const char *name, struct gr_bytes bytes)
     return number;
 }
 
-int gr_manifest_write(const char *dir)
+int gr_manifest_write(const char *dir, struct gr_manifest_table *table, size_t count)
 {
     DIR *list = opendir(dir);
     if (list == NULL)
@@ -108,7 +125,8 @@ int gr_manifest_write(const char *dir)
     struct gr_bytes comparator = gr_bytes_text("leveldb.BytewiseComparator");
     write_field(&edit, COMPARATOR, comparator.size);
     gr_write_bytes(&edit, comparator);
-    uint64_t own = write_tables(&edit, list);
+    write_tables(&edit, table, count);
+    uint64_t own = find_unused_number(list);
     write_field(&edit, FIRST_LOG, 0);
     write_field(&edit, NEXT_FILE, own + 1);
     write_field(&edit, LAST_SEQUENCE, sequence_max);

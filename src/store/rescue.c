@@ -8,22 +8,27 @@
 //   rescue-1  The damaged directory is only read. A file that cannot be linked is copied.
 //   rescue-2  A table with one bad block is left out whole, so this is the second choice: a store
 //       that opens is read as it is.
-//   rescue-3  RocksDB's repair turns the logs into tables and sets the unreadable tables aside. It then rejects the tables
-//       of several levels as corrupt. The directory therefore gets a manifest from manifest.c.
+//   rescue-3  RocksDB's repair turns a log into a table, sets an unreadable table aside and finds the key range of any
+//       other. It gets small groups of tables. It can reject tables of several levels as corrupt, and then gets
+//       them one at a time. The directory finally gets a manifest for all tables from manifest.c.
+//   rescue-4  The repair also sets aside a table that it merely cannot open. A lack of file descriptors or of permission
+//       therefore fails the rescue before each repair.
 //
-// Owns: the new directory, until it is handed over. Bounds: none; a file is copied in pieces of 1
-// MiB.
+// Owns: the new directory, until it is handed over. Bounds: two keys for each table; a file is copied in
+// pieces of 1 MiB.
 #include "store/rescue.h"
 
 #include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
+#include <limits.h>
 #include <rocksdb/c.h>
 #include <stdio.h>
 #include <string.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "base/arena.h"
 #include "store/dir.h"
 #include "store/manifest.h"
 #include "store/rocks.h"
@@ -31,6 +36,7 @@
 #include "store/status.h"
 
 enum { PIECE_BYTES = 1 << 20, PATH_BYTES = 4096 };
+enum { GROUP_TABLES = 16, SPARE_FILES = 2 * GROUP_TABLES };
 
 static enum gr_err refuse(
     int number, const char *what, const char *path, char *ret_why, size_t why_size)
@@ -39,11 +45,10 @@ static enum gr_err refuse(
     return number == ENOSPC || number == EDQUOT ? GR_ERR_NO_SPACE : GR_ERR_IO;
 }
 
-static bool is_wanted(const char *name)
+static bool has_suffix(const char *name, const char *suffix)
 {
-    size_t size = strlen(name);
-    return size > 4 &&
-           (strcmp(name + size - 4, ".sst") == 0 || strcmp(name + size - 4, ".log") == 0);
+    size_t size = strlen(name), suffix_size = strlen(suffix);
+    return size > suffix_size && strcmp(name + size - suffix_size, suffix) == 0;
 }
 
 // Until its end, or until it cannot be read any more: the rest is damaged. 0 or errno of the copy.
@@ -75,59 +80,185 @@ static int copy_file(const char *from, const char *to)
     return number;
 }
 
-static enum gr_err link_files(
-    const char *dir, const char *copy, uint32_t *ret_count, char *ret_why, size_t why_size)
+// rescue-4. Returns 0 or an errno.
+static int check_spare_files(const char *dir)
 {
-    DIR *list = opendir(dir);
-    if (list == NULL)
-        return refuse(errno, "read directory", dir, ret_why, why_size);
-    int number = 0;
-    const struct dirent *item;
+    int file[SPARE_FILES], count = 0;
+    while (count < SPARE_FILES && (file[count] = open(dir, O_RDONLY | O_CLOEXEC)) >= 0)
+        count++;
+    int number = count < SPARE_FILES ? errno : 0;
+    while (count > 0)
+        close(file[--count]);
+    return number;
+}
+
+struct rescue {
+    const char *dir, *copy;
+    rocksdb_options_t *options;
+    struct gr_arena keys;
+    struct gr_manifest_table *table; // numbered from 1
+    size_t table_count, file_count;
+    char *why;
+    size_t why_size;
+};
+
+// Until all files are repaired, a table has a name that RocksDB ignores.
+static void name_table(
+    const struct rescue *rescue, uint64_t number, bool is_final, char ret[PATH_BYTES])
+{
+    snprintf(ret, PATH_BYTES, "%s/%06llu.%s", rescue->copy, (unsigned long long)number,
+        is_final ? "sst" : "kept");
+}
+
+// Returns 0 or an errno.
+static int keep_table(struct rescue *rescue, const rocksdb_livefiles_t *files, int index)
+{
     char from[PATH_BYTES], to[PATH_BYTES];
-    *ret_count = 0;
-    while (number == 0 && (item = readdir(list)) != NULL) {
-        if (!is_wanted(item->d_name))
-            continue;
-        bool fits = (size_t)snprintf(from, sizeof(from), "%s/%s", dir, item->d_name) < sizeof(from);
-        fits &= (size_t)snprintf(to, sizeof(to), "%s/%s", copy, item->d_name) < sizeof(to);
-        number = !fits ? ENAMETOOLONG : link(from, to) != 0 ? copy_file(from, to) : 0;
-        ++*ret_count;
+    size_t first_size = 0, last_size = 0, count = ++rescue->table_count;
+    const char *first = rocksdb_livefiles_smallestkey(files, index, &first_size);
+    const char *last = rocksdb_livefiles_largestkey(files, index, &last_size);
+    rescue->table = gr_hook_memory(rescue->table, count * sizeof *rescue->table);
+    rescue->table[count - 1] = (struct gr_manifest_table){.number = count,
+        .bytes = rocksdb_livefiles_size(files, index),
+        .first = gr_arena_copy(&rescue->keys, gr_bytes(first, first_size)),
+        .last = gr_arena_copy(&rescue->keys, gr_bytes(last, last_size))};
+    snprintf(from, sizeof from, "%s/%s", rescue->copy, rocksdb_livefiles_name(files, index));
+    name_table(rescue, count, false, to);
+    return rename(from, to) == 0 ? 0 : errno;
+}
+
+// rescue-3. Keeps what is readable of the files that have just been linked.
+static enum gr_err repair(struct rescue *rescue)
+{
+    char *status = NULL;
+    rocksdb_repair_db(rescue->options, rescue->copy, &status);
+    rocksdb_t *db = status != NULL
+                        ? NULL
+                        : rocksdb_open_for_read_only(rescue->options, rescue->copy, 0, &status);
+    if (db == NULL) {
+        enum gr_err err = gr_status_class(status, GR_ERR_IO);
+        snprintf(rescue->why, rescue->why_size, "Cannot recover the files in %.280s (%.180s).",
+            rescue->dir, status);
+        rocksdb_free(status);
+        return err == GR_ERR_CORRUPT || err == GR_ERR_NO_SPACE ? err : GR_ERR_IO;
     }
+    const rocksdb_livefiles_t *files = rocksdb_livefiles(db);
+    rocksdb_close(db);
+    int number = 0;
+    for (int i = 0; number == 0 && i < rocksdb_livefiles_count(files); i++)
+        number = keep_table(rescue, files, i);
+    rocksdb_livefiles_destroy(files);
+    return number == 0
+               ? GR_OK
+               : refuse(number, "rename a file in", rescue->copy, rescue->why, rescue->why_size);
+}
+
+static bool join(const char *dir, const char *name, char ret[PATH_BYTES])
+{
+    return (size_t)snprintf(ret, PATH_BYTES, "%s/%s", dir, name) < PATH_BYTES;
+}
+
+// Returns 0 or an errno. A file that the disk cannot deliver is lost (status-2).
+static int link_file(const struct rescue *rescue, const char *name)
+{
+    char from[PATH_BYTES], to[PATH_BYTES];
+    if (!join(rescue->dir, name, from) || !join(rescue->copy, name, to))
+        return ENAMETOOLONG;
+    if (access(from, R_OK) != 0) // rescue-4
+        return errno == EIO ? 0 : errno;
+    return link(from, to) == 0 ? 0 : copy_file(from, to);
+}
+
+static enum gr_err rescue_group(struct rescue *rescue, char (*name)[NAME_MAX + 1], size_t count)
+{
+    int number = check_spare_files(rescue->copy);
+    for (size_t i = 0; i < count && number == 0; i++)
+        number = link_file(rescue, name[i]);
+    if (number != 0)
+        return refuse(number, "recover the files in", rescue->dir, rescue->why, rescue->why_size);
+    enum gr_err err = repair(rescue);
+    char path[PATH_BYTES];
+    for (size_t i = 0; i < count; i++)
+        if (join(rescue->copy, name[i], path))
+            (void)unlink(path); // Usually the repair has moved it.
+    if (err != GR_ERR_CORRUPT)
+        return err;
+    err = GR_OK;
+    for (size_t i = 0; count > 1 && i < count && err == GR_OK; i++) // rescue-3
+        err = rescue_group(rescue, &name[i], 1);
+    return err;
+}
+
+static enum gr_err rescue_files(struct rescue *rescue)
+{
+    DIR *list = opendir(rescue->dir);
+    if (list == NULL)
+        return refuse(errno, "read directory", rescue->dir, rescue->why, rescue->why_size);
+    char name[GROUP_TABLES][NAME_MAX + 1];
+    size_t count = 0;
+    enum gr_err err = GR_OK;
+    for (const struct dirent *item; err == GR_OK && (item = readdir(list)) != NULL;) {
+        bool is_log = has_suffix(item->d_name, ".log");
+        if (!is_log && !has_suffix(item->d_name, ".sst"))
+            continue;
+        rescue->file_count++;
+        snprintf(name[count], sizeof name[count], "%s", item->d_name);
+        if (is_log) {
+            err = rescue_group(rescue, &name[count], 1);
+        } else if (++count == GROUP_TABLES) {
+            err = rescue_group(rescue, name, count);
+            count = 0;
+        }
+    }
+    if (err == GR_OK && count > 0)
+        err = rescue_group(rescue, name, count);
     closedir(list);
-    return number == 0 ? GR_OK : refuse(number, "link or copy a file from", dir, ret_why, why_size);
+    if (err != GR_OK || rescue->file_count > 0)
+        return err;
+    snprintf(rescue->why, rescue->why_size,
+        "Directory %.300s contains no SST files or write-ahead logs.", rescue->dir);
+    return GR_ERR_NOT_FOUND;
+}
+
+static enum gr_err finish(struct rescue *rescue)
+{
+    char from[PATH_BYTES], to[PATH_BYTES];
+    int number = 0;
+    for (uint64_t table = 1; number == 0 && table <= rescue->table_count; table++) {
+        name_table(rescue, table, false, from);
+        name_table(rescue, table, true, to);
+        number = rename(from, to) == 0 ? 0 : errno;
+    }
+    if (number == 0)
+        number = gr_manifest_write(rescue->copy, rescue->table, rescue->table_count);
+    return number == 0
+               ? GR_OK
+               : refuse(number, "write a manifest in", rescue->copy, rescue->why, rescue->why_size);
 }
 
 enum gr_err gr_rescue_rocksdb(const char *dir, const char *copy, char *ret_why, size_t why_size)
 {
-    uint32_t count = 0;
     struct stat about;
     if (stat(copy, &about) == 0)
         return refuse(EEXIST, "create", copy, ret_why, why_size);
     enum gr_err err = gr_store_dir_make(copy, ret_why, why_size);
-    if (err == GR_OK)
-        err = link_files(dir, copy, &count, ret_why, why_size);
     if (err != GR_OK)
         return err;
-    if (count == 0) {
-        snprintf(
-            ret_why, why_size, "Directory %.300s contains no SST files or write-ahead logs.", dir);
-        return GR_ERR_NOT_FOUND;
-    }
-    rocksdb_options_t *options = rocksdb_options_create();
-    rocksdb_options_set_compression(options, rocksdb_lz4_compression);
-    gr_split_set_merge_operator(options);
-    gr_rocks_silence(options);
-    char *status = NULL;
-    rocksdb_repair_db(options, copy, &status);
-    rocksdb_options_destroy(options);
-    if (status == NULL || gr_status_class(status, GR_ERR_IO) == GR_ERR_CORRUPT) { // rescue-3
-        rocksdb_free(status);
-        int number = gr_manifest_write(copy);
-        return number == 0 ? GR_OK : refuse(number, "write a manifest in", copy, ret_why, why_size);
-    }
-    snprintf(ret_why, why_size, "Cannot recover any data from the store in %.280s (%.180s).", dir,
-        status);
-    bool full = gr_status_class(status, GR_ERR_CORRUPT) == GR_ERR_NO_SPACE;
-    rocksdb_free(status);
-    return full ? GR_ERR_NO_SPACE : GR_ERR_CORRUPT;
+    struct rescue rescue = {.dir = dir,
+        .copy = copy,
+        .options = rocksdb_options_create(),
+        .why = ret_why,
+        .why_size = why_size};
+    rocksdb_options_set_compression(rescue.options, rocksdb_lz4_compression);
+    rocksdb_options_set_max_open_files(
+        rescue.options, SPARE_FILES); // Unlimited, it starts threads.
+    gr_split_set_merge_operator(rescue.options);
+    gr_rocks_silence(rescue.options);
+    err = rescue_files(&rescue);
+    if (err == GR_OK)
+        err = finish(&rescue);
+    rocksdb_options_destroy(rescue.options);
+    gr_hook_memory(rescue.table, 0);
+    gr_arena_deinit(&rescue.keys);
+    return err;
 }

@@ -10,6 +10,7 @@
 #include <unistd.h>
 
 #include "store/dir.h"
+#include "store/manifest.h"
 #include "store/rocks.h"
 #include "store/split.h"
 
@@ -321,8 +322,10 @@ void gr_rocks_set_options(struct gr_rocks *rocks, const struct gr_store_options 
     rocks->env = rocksdb_create_default_env();
     start_threads(rocks->env);
     rocksdb_options_set_env(rocks->options, rocks->env);
-    rocksdb_options_set_max_open_files(
-        rocks->options, (int)GR_MAX(options->table_files, GR_STORE_TABLE_FILES));
+    rocksdb_options_set_max_open_files(rocks->options,
+        options->table_files > 0 ? (int)options->table_files : GR_STORE_TABLE_FILES);
+    if (options->damaged)
+        rocksdb_options_set_num_levels(rocks->options, GR_MANIFEST_LEVELS);
     // Else a table of many MiB reaches the disk at once, and a sync of the log waits behind it.
     rocksdb_options_set_bytes_per_sync(rocks->options, TABLE_SYNC_BYTES);
     rocksdb_options_set_max_manifest_file_size(rocks->options, MANIFEST_BYTES_MAX);

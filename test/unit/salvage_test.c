@@ -6,16 +6,19 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/resource.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
 #include <cmocka.h>
+#include <rocksdb/c.h>
 
 #include "base/bytes.h"
 #include "base/random.h"
 #include "shell/os/log.h"
 #include "shell/storage/salvage.h"
 #include "shell/storage/verify.h"
+#include "store/split.h"
 #include "test/hooks.h"
 #include "wire/disk/disk.h"
 
@@ -414,6 +417,69 @@ static void test_several_levels(void **state)
     gr_store_close(store);
 }
 
+enum { SMALL_TABLES = 200, FILES_ENOUGH = 180, FILES_STEP = 12 };
+
+static void limit_files(rlim_t files)
+{
+    struct rlimit limit;
+    assert_int_equal(getrlimit(RLIMIT_NOFILE, &limit), 0);
+    limit.rlim_cur = GR_MIN(files, limit.rlim_max);
+    assert_int_equal(setrlimit(RLIMIT_NOFILE, &limit), 0);
+}
+
+// Rewrites the store into tables of about one block.
+static void split_tables(void)
+{
+    char *status = NULL;
+    rocksdb_options_t *options = rocksdb_options_create();
+    rocksdb_options_set_compression(options, rocksdb_no_compression);
+    rocksdb_options_set_target_file_size_base(options, 1024);
+    gr_split_set_merge_operator(options);
+    rocksdb_t *db = rocksdb_open(options, datadir.store_path, &status);
+    assert_null(status);
+    rocksdb_compact_range(db, NULL, 0, NULL, 0);
+    const rocksdb_livefiles_t *files = rocksdb_livefiles(db);
+    assert_in_range(rocksdb_livefiles_count(files), SMALL_TABLES, 2 * SMALL_TABLES);
+    rocksdb_livefiles_destroy(files);
+    rocksdb_close(db);
+    rocksdb_options_destroy(options);
+}
+
+// manifest-2, salvage-5. A salvage either fails or recovers everything, and it needs fewer files than there are tables.
+static void test_few_descriptors(void **state)
+{
+    (void)state;
+    enum { MORE_KEYS = 150 };
+    struct gr_random random;
+    gr_random_init(&random, 1);
+    struct gr_store *store = open_store();
+    for (uint32_t number = 0; number < MORE_KEYS; number++)
+        write_round(store, number, 1, &random);
+    uint64_t synced;
+    assert_int_equal(gr_store_sync(store, &synced), GR_OK);
+    gr_store_close(store);
+    split_tables();
+    char path[512];
+    find_file("CURRENT", path);
+    assert_int_equal(unlink(path), 0);
+    want();
+    struct gr_salvage_config config = {
+        .engine = &gr_store_rocksdb, .cluster = &cluster, .name = "n1", .stop = &stop};
+    struct gr_salvage_done done = {0};
+    enum gr_err err = GR_ERR_IO;
+    rlim_t files = FILES_STEP;
+    for (; err != GR_OK && files <= FILES_ENOUGH; files += FILES_STEP) {
+        limit_files(files);
+        err = gr_salvage_run(&config, &datadir, &done, why, sizeof(why));
+        limit_files(RLIM_INFINITY);
+        assert_true(err == GR_OK || strstr(why, "Too many open files") != NULL);
+        assert_int_equal(gr_salvage_wanted(&datadir), err != GR_OK);
+    }
+    assert_int_equal(err, GR_OK);
+    assert_true(files > (rlim_t)2 * FILES_STEP); // The first attempt has failed.
+    assert_int_equal(done.records, KEYS + MORE_KEYS);
+}
+
 static void test_a_bad_footer(void **state)
 {
     (void)state;
@@ -436,6 +502,7 @@ int main(void)
         cmocka_unit_test_setup_teardown(test_a_bad_block, set_up, tear_down),
         cmocka_unit_test_setup_teardown(test_no_current, set_up, tear_down),
         cmocka_unit_test_setup_teardown(test_several_levels, set_up, tear_down),
+        cmocka_unit_test_setup_teardown(test_few_descriptors, set_up, tear_down),
         cmocka_unit_test_setup_teardown(test_a_bad_footer, set_up, tear_down),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -18,6 +18,8 @@
 //       last writes were lost.
 //   salvage-4  A key that the old store shows is taken from there; the rescued copy, where keys may
 //       have come back to what they were, fills in only what is missing.
+//   salvage-5  Only corruption loses data. Any other error, such as a lack of file descriptors, fails the salvage,
+//       which can then be repeated.
 //
 // Owns: both stores while it runs. Bounds: BATCH_BYTES of rows in
 // memory, or one record; disk space for the new store beside the old one.
@@ -43,7 +45,8 @@ enum {
     MARK_BYTES_MAX = 4096,
     NAME_BYTES = 64,
     BATCH_BYTES = 4 << 20,
-    REPORT_EVERY = 1000000, // records
+    TABLE_FILES = GR_STORE_TABLE_FILES / 4, // for each of the two stores
+    REPORT_EVERY = 1000000,                 // records
 };
 
 struct feed {
@@ -256,7 +259,8 @@ static void on_gap(void *host, struct gr_bytes last, struct gr_bytes next)
 // Feeds what a directory holds. GR_ERR_CORRUPT: not all of it could be got at.
 static enum gr_err feed_from(struct feed *feed, const char *dir, char *ret_why, size_t why_size)
 {
-    struct gr_store_options options = {.read_only = true, .damaged = true};
+    struct gr_store_options options = {
+        .read_only = true, .damaged = true, .table_files = TABLE_FILES};
     struct gr_store *from = NULL;
     enum gr_err err = gr_store_open(feed->config->engine, dir, &options, &from, ret_why, why_size);
     if (err != GR_OK)
@@ -303,6 +307,13 @@ static enum gr_err remove_made(
     return number == 0 ? GR_OK : refuse(number, "remove", path, ret_why, why_size);
 }
 
+// salvage-5.
+static bool is_loss(enum gr_err err)
+{
+    return err == GR_ERR_CORRUPT || err == GR_ERR_NOT_FOUND || err == GR_ERR_INVALID ||
+           err == GR_ERR_FORMAT;
+}
+
 // The old store as it is, and where that does not reach its end, its files.
 static enum gr_err feed_all(struct feed *feed, const struct gr_datadir *datadir, const char *aside,
     char *ret_why, size_t why_size)
@@ -313,12 +324,14 @@ static enum gr_err feed_all(struct feed *feed, const struct gr_datadir *datadir,
     enum gr_err err = feed_from(feed, old, ret_why, why_size);
     if (err == GR_OK || feed->err != GR_OK)
         return feed->err;
+    if (!is_loss(err))
+        return err;
     gr_log(GR_LOG_WARN, "salvage: %s Recovering from its individual files instead.", ret_why);
     feed->missing_only = true;
     err = gr_store_rescue(feed->config->engine, old, rescue, ret_why, why_size);
     if (err == GR_OK)
         err = feed_from(feed, rescue, ret_why, why_size);
-    if (err == GR_ERR_NO_SPACE)
+    if (err != GR_OK && feed->err == GR_OK && !is_loss(err))
         return err;
     // Nothing at all could be read: an empty store is what is left, and the others refill it.
     if (err != GR_OK && feed->err == GR_OK)
@@ -330,7 +343,7 @@ static enum gr_err fill(const struct gr_salvage_config *config, const struct gr_
     const char *aside, struct gr_salvage_done *done, char *ret_why, size_t why_size)
 {
     char new[GR_DATADIR_PATH_BYTES];
-    struct gr_store_options options = {.create = true};
+    struct gr_store_options options = {.create = true, .table_files = TABLE_FILES};
     struct feed feed = {.config = config};
     path_of(datadir, "store.new", new);
     enum gr_err err = gr_store_open(config->engine, new, &options, &feed.to, ret_why, why_size);
@@ -339,6 +352,7 @@ static enum gr_err fill(const struct gr_salvage_config *config, const struct gr_
     feed.batch = gr_store_batch_new();
     gr_salvage_init(&feed.rows, config->cluster->partitions);
     err = feed_all(&feed, datadir, aside, ret_why, why_size);
+    bool is_explained = err != GR_OK && feed.err == GR_OK; // Reading has failed.
     uint64_t number = 0;
     struct gr_disk_sink sink = {.put = put, .remove = never, .host = feed.batch};
     if (err == GR_OK) {
@@ -350,7 +364,7 @@ static enum gr_err fill(const struct gr_salvage_config *config, const struct gr_
         err = gr_store_sync(feed.to, &number);
     if (err == GR_ERR_BUSY)
         snprintf(ret_why, why_size, "The salvage was interrupted.");
-    else if (err != GR_OK)
+    else if (err != GR_OK && !is_explained)
         snprintf(ret_why, why_size, "Cannot write %.300s: %s (%.200s).", new,
             gr_err_info(err)->text, gr_store_trouble(feed.to));
     done->records = feed.rows.records;
