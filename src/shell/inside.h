@@ -621,7 +621,10 @@ struct gr_server {
     struct gr_config *config;
     struct gr_config *loaded; // reload-2
     const char *commit;
-    struct gr_cluster cluster; // the file
+    // The file. Core dumps lack its pages (crash-4), so the padding keeps other fields off them.
+    uint8_t before_cluster[4096];
+    struct gr_cluster cluster;
+    uint8_t after_cluster[4096];
     struct gr_datadir datadir;
     struct gr_secrets_state secrets;
     uv_loop_t loop;

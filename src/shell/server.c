@@ -489,6 +489,7 @@ static void on_signal(uv_signal_t *handle, int number)
         gr_links_on_secrets(server, gr_secrets_reload(server));
         gr_guard_reload(server);
         gr_reload_settings(server);
+        gr_crash_wipe_stack();
         return;
     }
     if (server->stopping) {
@@ -623,6 +624,7 @@ static int serve(struct gr_server *server)
     int code = start(server);
     if (code != GR_SERVER_OK)
         gr_server_finish(server);
+    gr_crash_wipe_stack();
     uv_run(&server->loop, UV_RUN_DEFAULT);
     if (server->datadir.lock >= 0 && !server->unsynced)
         (void)gr_datadir_set_in_use(&server->datadir, false);
@@ -654,6 +656,7 @@ int gr_server_run(struct gr_config *config, const char *commit)
         return code;
     struct gr_server *server = gr_hook_memory(NULL, sizeof(*server));
     memset(server, 0, sizeof(*server));
+    gr_crash_hide(&server->cluster, sizeof server->cluster);
     server->config = config;
     server->loaded = &loaded;
     server->commit = commit;

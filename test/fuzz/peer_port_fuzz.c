@@ -11,11 +11,14 @@
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 
+static const struct gr_secrets secrets = {
+    1, {{GR_SECRET_FIRST, "0123456789abcdef0123456789abcde"}}};
+
 static struct gr_handshake_identity identity(uint16_t node)
 {
     struct gr_handshake_identity identity = {
         .cluster = "cluster of tests",
-        .secrets = {1, {{GR_SECRET_FIRST, "0123456789abcdef0123456789abcde"}}},
+        .secrets = &secrets,
         .partitions = 64,
         .name = "node",
         .store = 77u + node,
@@ -69,7 +72,9 @@ static enum gr_handshake_refusal visit(bool tls, const uint8_t *data, size_t siz
 {
     uint8_t choice = data[0];
     struct gr_handshake_identity ours = identity(1), theirs = identity(2);
-    theirs.secrets.secret[0].key[0] ^= 1;
+    struct gr_secrets wrong = secrets;
+    wrong.secret[0].key[0] ^= 1;
+    theirs.secrets = &wrong;
     struct gr_handshake h, other;
     bool dialled = choice & 1;
     gr_handshake_init(&h, &ours, dialled, (const uint8_t *)"nonce of our own");

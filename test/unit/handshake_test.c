@@ -24,11 +24,14 @@ static uint64_t id_of(uint16_t node)
     return gr_member_id(gr_bytes(&name, 1));
 }
 
+static const struct gr_secrets secrets = {
+    1, {{GR_SECRET_FIRST, "0123456789abcdef0123456789abcde"}}};
+
 static struct gr_handshake_identity identity(uint16_t node)
 {
     struct gr_handshake_identity self = {
         .cluster = "cluster of tests",
-        .secrets = {1, {{GR_SECRET_FIRST, "0123456789abcdef0123456789abcde"}}},
+        .secrets = &secrets,
         .partitions = 64,
         .origin = 9,
         .store = 77u + node,
@@ -89,10 +92,8 @@ static void run(struct pair *pair)
 
 static bool is_wiped(const struct gr_handshake *h)
 {
-    for (size_t i = 0; i < sizeof h->self.secrets; i++)
-        if (((const uint8_t *)&h->self.secrets)[i] != 0)
-            return false;
-    return true;
+    return h->self.secrets == NULL &&
+           memmem(h, sizeof *h, secrets.secret[0].key, sizeof secrets.secret[0].key) == NULL;
 }
 
 // One who stands between has two connections of TLS, with a binding each.
@@ -102,7 +103,7 @@ static void test_nobody_stands_between(void **state)
     struct gr_handshake_identity a = identity(0), b = identity(1);
     for (uint8_t between = 0; between < 2; between++) {
         const struct gr_join_key key[2] = {
-            {a.secrets.secret[0].key, {0}}, {a.secrets.secret[0].key, {between}}};
+            {secrets.secret[0].key, {0}}, {secrets.secret[0].key, {between}}};
         struct pair pair;
         pair_init(&pair, &a, &b);
         for (int i = 0; i < 2; i++)
@@ -145,8 +146,8 @@ static void test_newest_common_secret(void **state)
     };
     for (size_t i = 0; i < 2 * GR_COUNT(rows); i++) {
         struct gr_handshake_identity a = identity(0), b = identity(1);
-        a.secrets = rows[i / 2].a;
-        b.secrets = rows[i / 2].b;
+        a.secrets = &rows[i / 2].a;
+        b.secrets = &rows[i / 2].b;
         struct pair pair;
         pair_init(&pair, i % 2 == 0 ? &a : &b, i % 2 == 0 ? &b : &a);
         run(&pair);
@@ -263,7 +264,10 @@ static void older_frames(struct gr_handshake_identity *dialler)
 
 static void other_secret(struct gr_handshake_identity *dialler)
 {
-    dialler->secrets.secret[0].key[31] ^= 1;
+    static struct gr_secrets other;
+    other = secrets;
+    other.secret[0].key[31] ^= 1;
+    dialler->secrets = &other;
 }
 
 static void another_expected(struct gr_handshake_identity *dialler)

@@ -13,9 +13,10 @@ static const struct gr_secret second = {2, "second"};
 // Completes a handshake. `nonce` is the dialler's.
 static void shake_hands(struct gr_handshake ends[2], const char *nonce)
 {
+    static const struct gr_secrets secrets = {1, {{GR_SECRET_FIRST, "first"}}};
     struct gr_writer in[2];
     for (int i = 0; i < 2; i++) {
-        struct gr_handshake_identity self = {.secrets = {1, {{GR_SECRET_FIRST, "first"}}},
+        struct gr_handshake_identity self = {.secrets = &secrets,
             .partitions = 64,
             .name = {(char)('a' + i)},
             .frame_version_min = 7,

@@ -436,6 +436,7 @@ static void print(struct gr_writer *out, const char *format, ...)
     va_end(arguments);
     gr_assert(size >= 0 && (size_t)size < sizeof(line));
     gr_write_bytes(out, gr_bytes(line, (size_t)size));
+    explicit_bzero(line, sizeof(line));
 }
 
 static void print_label(struct gr_writer *out, const char *before, const char *label)
@@ -463,6 +464,8 @@ static void print_secrets(struct gr_writer *out, const struct gr_cluster *cluste
 void gr_cluster_print(struct gr_writer *out, const struct gr_cluster *cluster)
 {
     char id[2 * GR_CLUSTER_ID_BYTES + 1];
+    gr_assert(out->size == 0);
+    (void)gr_writer_reserve(out, out->size_max); // Growing would leave copies of the secret.
     gr_text_format_hex(cluster->id, sizeof(cluster->id), id);
     print(out,
         "# Gramme cluster file. It is the same on every member and contains the cluster secret.\n"

@@ -8,16 +8,20 @@
 //   crash-2  The report allocates no memory and takes none of Gramme's locks. A lock of the C
 //       library or a full log pipe can still block it, so an alarm ends it after REPORT_S_MAX.
 //   crash-3  Each line is written at once, because unwinding a corrupt stack can fault again.
+//   crash-4  A core dump does not contain the cluster secret. Memory that keeps the secret is excluded from the dump,
+//       and every other copy is overwritten after its use.
 //
 // Limits: FRAMES_MAX frames. Only the main thread, which runs the parsers and the scripts, has a
 // separate stack for reporting a stack overflow.
 #include "shell/os/crash.h"
 
 #include <dlfcn.h>
+#include <errno.h>
 #include <inttypes.h>
 #include <signal.h>
 #include <stdatomic.h>
 #include <string.h>
+#include <sys/mman.h>
 #include <ucontext.h>
 #include <unistd.h>
 #include <unwind.h>
@@ -116,6 +120,22 @@ bool gr_crash_log_panic(const char *file, int line, const char *what)
     if (source_commit != NULL)
         gr_log_crash("%s:%d: panic: %s", file, line, what);
     return source_commit != NULL;
+}
+
+// crash-4.
+void gr_crash_hide(const void *secret, size_t size)
+{
+    size_t offset = (uintptr_t)secret % (size_t)sysconf(_SC_PAGESIZE);
+    if (madvise((char *)secret - offset, offset + size, MADV_DONTDUMP) != 0)
+        gr_log(
+            GR_LOG_WARN, "cannot exclude the cluster secret from core dumps: %s", strerror(errno));
+}
+
+// crash-4. The compiler and the dynamic linker save registers on the stack.
+[[gnu::noinline]] void gr_crash_wipe_stack(void)
+{
+    char stack[STACK_BYTES];
+    explicit_bzero(stack, sizeof stack);
 }
 
 void gr_crash_install(const char *commit)

@@ -33,6 +33,11 @@ enum gr_err gr_file_read_bytes(const char *path, size_t bytes_max, uint8_t **ret
     // One byte more than there may be: for the zero, or to see that there are too many.
     struct gr_writer read;
     gr_writer_init(&read, bytes_max + 1);
+    // Neither a buffer of stdio nor a growing one may keep a copy of a secret (crash-4).
+    struct stat about;
+    (void)setvbuf(file, NULL, _IONBF, 0);
+    if (fstat(fileno(file), &about) == 0)
+        (void)gr_writer_reserve(&read, GR_MIN((size_t)about.st_size + READ_BYTES, read.size_max));
     size_t ask, got;
     errno = 0;
     do {

@@ -41,7 +41,7 @@ void gr_identity_fill(
         .expected = expected,
     };
     memcpy(ret->cluster, server->cluster.id, sizeof(ret->cluster));
-    ret->secrets = server->cluster.secrets;
+    ret->secrets = &server->cluster.secrets;
     snprintf(ret->name, sizeof(ret->name), "%s", server->roster.ring.member[0].name);
 }
 

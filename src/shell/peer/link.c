@@ -460,7 +460,6 @@ static struct gr_conn *conn_new(struct gr_server *server, struct gr_peer_link *p
     uint8_t nonce[GR_HANDSHAKE_NONCE_BYTES];
     gr_assert(getrandom(nonce, sizeof(nonce), 0) == (ssize_t)sizeof(nonce));
     gr_handshake_init(&conn->handshake, &self, conn->dialled, nonce);
-    explicit_bzero(&self.secrets, sizeof(self.secrets));
     return conn;
 }
 

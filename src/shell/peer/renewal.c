@@ -55,7 +55,7 @@ void gr_links_on_secrets(struct gr_server *server, struct gr_secrets_change chan
 {
     for (struct gr_list_node *at = server->links.conns.first; at != NULL; at = at->after) {
         struct gr_conn *conn = GR_CONTAINER(at, struct gr_conn, in_all);
-        if (!conn->done && change.removed_count > 0) {
+        if (!conn->done && (change.removed_count > 0 || change.added)) {
             gr_conn_close(conn, NULL);
         } else if (memchr(change.removed, conn->handshake.peer.secret, change.removed_count)) {
             gr_conn_close(conn, "its cluster secret has been retired"); // renewal-3

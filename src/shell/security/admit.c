@@ -10,10 +10,13 @@
 #include <stdio.h>
 #include <sys/random.h>
 
+#include "shell/os/crash.h"
 #include "shell/os/file.h"
 #include "shell/os/log.h"
 #include "shell/peer/link.h"
 #include "shell/security/certificates.h"
+
+enum { WELCOME_HEAD_BYTES_MAX = 2 * GR_MAC_BYTES }; // before the cluster file
 
 void gr_admit_token(
     struct gr_server *server, struct gr_span lifetime, char ret[GR_JOIN_TOKEN_BYTES])
@@ -82,6 +85,11 @@ static void welcome(
     } else { // admit-3
         gr_text_format_hex(server->cluster.id, sizeof server->cluster.id, id);
         gr_write_bytes(&file, gr_bytes_text(id));
+    }
+    if (by_token) { // crash-4. The buffer must not move while it has the file.
+        (void)gr_writer_reserve(&conn->out,
+            GR_MIN((size_t)GR_JOIN_ANSWER_BYTES_MAX, conn->out.size_max - conn->out.size));
+        gr_crash_hide(conn->out.data, conn->out.size + WELCOME_HEAD_BYTES_MAX + file.size);
     }
     gr_join_welcome(&conn->out, key, gr_writer_bytes(&file), &server->talks.members.facts);
     explicit_bzero(file.data, file.size);

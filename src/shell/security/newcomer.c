@@ -80,6 +80,7 @@ static const char *exchange(struct visit *visit)
     tls->ended |= size == 0;
     while (gr_tls_has_more(tls))
         gr_write_bytes(&visit->heard, gr_bytes(plain, gr_tls_read(tls, plain, sizeof plain)));
+    explicit_bzero(plain, sizeof plain);
     tls->in = gr_bytes(NULL, 0);
     if (tls->error[0] != 0)
         return tls->plain ? "it does not use TLS" : tls->error;
@@ -154,6 +155,7 @@ static void hang_up(struct visit *visit)
 {
     if (visit->socket >= 0)
         close(visit->socket);
+    explicit_bzero(visit->heard.data, visit->heard.size);
     gr_writer_deinit(&visit->heard);
     gr_tls_free(visit->tls);
 }
@@ -163,6 +165,9 @@ static const char *call(struct visit *visit, SSL_CTX *context)
     visit->socket = -1;
     visit->tls = gr_tls_new(context, true);
     gr_writer_init(&visit->heard, GR_JOIN_ANSWER_BYTES_MAX);
+    // crash-4. The answer can contain the cluster secret.
+    (void)gr_writer_reserve(&visit->heard, GR_JOIN_ANSWER_BYTES_MAX);
+    SSL_set_options(visit->tls->ssl, SSL_OP_CLEANSE_PLAINTEXT);
     return converse(visit);
 }
 

@@ -72,7 +72,7 @@ static void end(struct gr_handshake *h, enum gr_handshake_state state)
 {
     h->state = state;
     h->step = STEP_END;
-    OPENSSL_cleanse(&h->self.secrets, sizeof h->self.secrets);
+    h->self.secrets = NULL;
 }
 
 // The reason is in h->reason: one sentence that reads right on both sides.
@@ -107,13 +107,25 @@ static int own_role(const struct gr_handshake *h)
     return h->dialled ? 0 : 1;
 }
 
+// Within TLS, the key is derived from the secret and the binding.
+static void make_mac(const struct gr_handshake *h, const struct gr_secret *secret,
+    const char *label, struct gr_bytes message, uint8_t ret[GR_MAC_BYTES])
+{
+    uint8_t bound[GR_MAC_BYTES];
+    if (h->binding_bytes > 0)
+        gr_mac(secret->key, "gramme handshake 6 within TLS", gr_bytes(h->binding, h->binding_bytes),
+            bound);
+    gr_mac(h->binding_bytes > 0 ? bound : secret->key, label, message, ret);
+    OPENSSL_cleanse(bound, sizeof bound);
+}
+
 // handshake-5. It identifies the secret within one HELLO.
-static void make_mark(
-    const struct gr_secret *secret, const uint8_t *nonce, uint8_t ret[GR_MAC_BYTES])
+static void make_mark(const struct gr_handshake *h, const struct gr_secret *secret,
+    const uint8_t *nonce, uint8_t ret[GR_MAC_BYTES])
 {
     uint8_t input[1 + GR_HANDSHAKE_NONCE_BYTES] = {secret->number};
     memcpy(input + 1, nonce, GR_HANDSHAKE_NONCE_BYTES);
-    gr_mac(secret->key, "gramme handshake 7 secret", gr_bytes(input, sizeof input), ret);
+    make_mac(h, secret, "gramme handshake 7 secret", gr_bytes(input, sizeof input), ret);
 }
 
 static void send_hello(struct gr_handshake *h, struct gr_writer *out)
@@ -135,10 +147,10 @@ static void send_hello(struct gr_handshake *h, struct gr_writer *out)
     gr_write_bytes(&body, gr_bytes(h->nonce, sizeof h->nonce));
     gr_write_block(&body, gr_bytes_text(self->name));
     gr_write_u64(&body, self->called);
-    gr_write_u8(&body, self->secrets.count);
-    for (uint8_t i = 0; i < self->secrets.count; i++) {
+    gr_write_u8(&body, self->secrets->count);
+    for (uint8_t i = 0; i < self->secrets->count; i++) {
         uint8_t mark[GR_MAC_BYTES];
-        make_mark(&self->secrets.secret[i], h->nonce, mark);
+        make_mark(h, &self->secrets->secret[i], h->nonce, mark);
         gr_write_bytes(&body, gr_bytes(mark, MARK_BYTES));
     }
     gr_assert(!body.bad);
@@ -165,7 +177,7 @@ static void make_proof(
     gr_writer_init(&both, 2 * (2 + GR_HANDSHAKE_BYTES_MAX) + sizeof seen);
     write_hellos(h, &both);
     gr_write_u64(&both, seen);
-    gr_mac(gr_secrets_find(&h->self.secrets, h->peer.secret)->key, proof_label[dialler],
+    make_mac(h, gr_secrets_find(h->self.secrets, h->peer.secret), proof_label[dialler],
         gr_writer_bytes(&both), ret_mac);
     gr_writer_deinit(&both);
 }
@@ -353,11 +365,12 @@ static bool check_handshake(
 }
 
 // handshake-5.
-static uint8_t choose_secret(const struct gr_secrets *secrets, const struct hello *peer)
+static uint8_t choose_secret(const struct gr_handshake *h, const struct hello *peer)
 {
+    const struct gr_secrets *secrets = h->self.secrets;
     for (uint8_t i = secrets->count - 1; i > 0; i--) {
         uint8_t mark[GR_MAC_BYTES];
-        make_mark(&secrets->secret[i], peer->nonce, mark);
+        make_mark(h, &secrets->secret[i], peer->nonce, mark);
         for (size_t at = 0; at < peer->marks.size; at += MARK_BYTES)
             if (gr_mac_equal(mark, peer->marks.data + at, MARK_BYTES))
                 return secrets->secret[i].number;
@@ -387,7 +400,7 @@ static void take_hello(struct gr_handshake *h, struct gr_bytes body, struct gr_w
         .store = peer.store,
         .run = peer.run,
         .called = peer.called,
-        .secret = choose_secret(&h->self.secrets, &peer),
+        .secret = choose_secret(h, &peer),
         .frame_version = GR_MIN(peer.frame_version_max, h->self.frame_version_max),
         .frame_version_min = peer.frame_version_min,
     };
@@ -464,7 +477,7 @@ void gr_handshake_init(struct gr_handshake *h, const struct gr_handshake_identit
     gr_assert(is_name(gr_bytes_text(self->name)));
     gr_assert(self->expected <= GR_MEMBER_ID_MAX && is_durability(self->durability));
     gr_assert(self->frame_version_min <= self->frame_version_max);
-    gr_assert(self->secrets.count > 0 && self->secrets.count <= GR_SECRETS_MAX);
+    gr_assert(self->secrets->count > 0 && self->secrets->count <= GR_SECRETS_MAX);
     *h = (struct gr_handshake){
         .state = GR_HANDSHAKE_IN_PROGRESS,
         .self = *self,
@@ -476,13 +489,9 @@ void gr_handshake_init(struct gr_handshake *h, const struct gr_handshake_identit
 
 void gr_handshake_bind(struct gr_handshake *h, struct gr_bytes binding)
 {
-    uint8_t bound[GR_MAC_BYTES];
-    for (uint8_t i = 0; i < h->self.secrets.count; i++) {
-        uint8_t *key = h->self.secrets.secret[i].key;
-        gr_mac(key, "gramme handshake 6 within TLS", binding, bound);
-        memcpy(key, bound, sizeof bound);
-    }
-    OPENSSL_cleanse(bound, sizeof bound);
+    gr_assert(binding.size > 0 && binding.size <= sizeof h->binding);
+    memcpy(h->binding, binding.data, binding.size);
+    h->binding_bytes = (uint8_t)binding.size;
 }
 
 void gr_handshake_renewal(const struct gr_handshake *h, const struct gr_secret *secret,

@@ -41,10 +41,10 @@ enum {
 // What a node says of itself, and the secret that it does not say.
 struct gr_handshake_identity {
     [[gnu::nonstring]] uint8_t cluster[16];
-    struct gr_secrets secrets;
-    uint32_t partitions; // Q
-    uint8_t durability;  // enum gr_durability of the own cluster file, or GR_HANDSHAKE_AGREED
-    uint64_t origin;     // of the cluster's layouts (core/placement/layout.h); 0: not known yet
+    const struct gr_secrets *secrets; // borrowed; they must not change during a handshake
+    uint32_t partitions;              // Q
+    uint8_t durability; // enum gr_durability of the own cluster file, or GR_HANDSHAKE_AGREED
+    uint64_t origin;    // of the cluster's layouts (core/placement/layout.h); 0: not known yet
     char name[GR_NAME_BYTES_MAX + 1]; // its id follows from it: gr_member_id
     uint64_t store, run;              // of this node; 0: it has none yet, and only talks
     uint64_t called; // actors numbered up to this are over, none of them: 1. 0: it does not know
@@ -101,6 +101,7 @@ struct gr_handshake {
     // ------------------------------------------------------------------------------------
     struct gr_handshake_identity self;
     uint8_t nonce[GR_HANDSHAKE_NONCE_BYTES];
+    uint8_t binding[GR_MAC_BYTES], binding_bytes; // of TLS; 0 bytes: plain text
     bool dialled;
     uint8_t step;
     uint8_t hello[2][GR_HANDSHAKE_BYTES_MAX]; // bodies: the dialler's, the acceptor's
@@ -121,7 +122,6 @@ void gr_handshake_refuse_plain(struct gr_handshake *h, struct gr_writer *out);
 // the rest, at most GR_HANDSHAKE_BYTES_MAX bytes while in progress, and give it again with what
 // comes behind it; once done, it is the beginning of the first frame. The dialler calls once with
 // empty input to get its HELLO. In states other than GR_HANDSHAKE_IN_PROGRESS nothing is consumed.
-// This struct's copy of the secret is wiped when the handshake ends.
 enum gr_handshake_state gr_handshake_feed(
     struct gr_handshake *h, struct gr_bytes input, size_t *ret_consumed, struct gr_writer *out);
 
