@@ -75,6 +75,7 @@ TABLE = [
     Row("e2e/http_api", "short full asan scale", SUITE),
     Row("e2e/cart e2e/hints e2e/first_minute", "short full", SUITE),
     Row("e2e/typed_input", "full", SUITE),
+    Row("e2e/size e2e/lost_metadata e2e/core_dump", "full", SUITE),
     Row("e2e/latest-release", "short", "test/released/run latest"),
     Row("e2e/fixed-commands", "short", "test/e2e/like_redis/run --fixed"),
     Row("e2e/faults/older_after_expiry e2e/faults/replaced_and_still_there", "scale", "test/e2e/faults/{name}"),

@@ -258,6 +258,10 @@ static const struct gr_metric replication[] = {
         "Gramme has no primaries and no Redis replicas."),
     GAUGE("gramme_replicas_per_key", "gramme_replication_factor", NONE, n,
         "The replication factor, N."),
+    GAUGE("gramme_read_quorum", "gramme_read_quorum", NONE, r,
+        "The default read quorum, R. Absent if it is `local` or `each`.", WHEN(r)),
+    GAUGE("gramme_write_quorum", "gramme_write_quorum", NONE, w,
+        "The default write quorum, W. Absent if it is `local` or `each`.", WHEN(w)),
     GAUGE("gramme_members", "gramme_members", NONE, members,
         "Members in the ring. Nodes that have not been added to it, or were decommissioned, do "
         "not count."),

@@ -164,7 +164,7 @@ struct gr_metrics {
     bool has_clock, has_disk, loading, ready, writable;
     uint32_t arch_bits, blocked_clients;
     uint32_t pubsub_clients, pubsub_channels, pubsub_patterns, pubsub_shard_channels;
-    uint8_t n, frame_version;
+    uint8_t n, r, w, frame_version; // r and w are 0 if they are by site
     uint32_t members, members_up, partitions, under_replicated, buckets;
     uint64_t ring_version;
     bool ring_unplanned;

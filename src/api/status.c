@@ -5,6 +5,8 @@
 //       are compared with the average, as in the paper.
 //   status-2  An almost idle cluster is always in balance.
 //   status-3  The load is measured over a minute, so a node that has run for less is not compared.
+//   status-4  A cluster has too few copies if N is below 3 and below the number of its members. Its quorums do
+//       not overlap if R + W is at most N. Quorums by site are not judged.
 //
 // Owns nothing.
 #include "api/status.h"
@@ -15,7 +17,7 @@
 #include "api/text.h"
 #include "wire/resp.h"
 
-enum { IMBALANCE_PERCENT = 15, LOAD_PER_NODE_MIN = 10, UPTIME_S_MIN = 60 };
+enum { IMBALANCE_PERCENT = 15, LOAD_PER_NODE_MIN = 10, UPTIME_S_MIN = 60, COPIES_MIN = 3 };
 #define REFUSING "gramme_strict_refusing_list"
 
 // ---- reading INFO ----------------------------------------------------------------------------
@@ -135,6 +137,19 @@ int gr_status_imbalance(const struct gr_status_node *node, int count, int index)
     return imbalance(&node[index], &all);
 }
 
+// status-4.
+struct gr_status_replication gr_status_replication(struct gr_bytes info)
+{
+    struct gr_status_replication found = {
+        .n = (uint8_t)gr_info_number(info, "gramme_replicas_per_key"),
+        .r = (uint8_t)gr_info_number(info, "gramme_read_quorum"),
+        .w = (uint8_t)gr_info_number(info, "gramme_write_quorum"),
+        .members = (uint16_t)gr_info_number(info, "gramme_members")};
+    found.has_too_few_copies = found.n > 0 && found.n < GR_MIN(found.members, COPIES_MIN);
+    found.lacks_overlap = found.r > 0 && found.w > 0 && found.r + found.w <= found.n;
+    return found;
+}
+
 int gr_status_refusing(struct gr_writer *to, const struct gr_status_node *node, int count)
 {
     bool refuses[GR_PARTITIONS_MAX + 1] = {false};
@@ -222,6 +237,11 @@ static void write_answer(struct gr_writer *to, struct gr_bytes info)
             to, ", \"insecure\": %s", gr_info_number(info, "gramme_insecure") ? "true" : "false");
         write_text(to, "tls", gr_info_field(info, "gramme_tls"));
     }
+    struct gr_status_replication replication = gr_status_replication(info);
+    if (replication.has_too_few_copies)
+        gr_text_add(to, ", \"too_few_copies\": true");
+    if (replication.lacks_overlap)
+        gr_text_add(to, ", \"no_quorum_overlap\": true");
     write_names(to, "waits_for", gr_info_field(info, "gramme_frame_version_awaits"));
     write_names(to, "slow_disks", gr_info_field(info, "gramme_slow_disks"));
     write_names(to, "slow_links", gr_info_field(info, "gramme_slow_links"));

@@ -37,6 +37,12 @@ const char *gr_status_state(const struct gr_status_node *node);
 // By how many percent the request load of node[index] is above (or, negative, below) its share of
 // the cluster's load. 0 if it is in balance, or if that is not known.
 int gr_status_imbalance(const struct gr_status_node *node, int count, int index);
+// The replication settings that a node reports, and their weaknesses (status-4).
+struct gr_status_replication {
+    int n, r, w, members; // 0: not reported
+    bool has_too_few_copies, lacks_overlap;
+};
+struct gr_status_replication gr_status_replication(struct gr_bytes info);
 // Appends the partitions that any of the nodes reports as refusing strict keys, as "3, 8-11", and returns
 // their number.
 int gr_status_refusing(struct gr_writer *to, const struct gr_status_node *node, int count);

@@ -118,6 +118,8 @@ int gr_verb_cluster_stage(const struct gr_options *options, int argc, char **arg
     int count = 3;
     for (int i = 0; i < argc; i++)
         words[count++] = gramme_text(argv[i]);
+    if (options->accept_loss)
+        words[count++] = gramme_text("ACCEPT-LOSS");
     struct gramme *client;
     int code = tell(options, &client, count, words);
     if (code == GR_EXIT_OK)

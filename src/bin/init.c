@@ -62,12 +62,11 @@ static int find_cluster(struct gr_cluster *ret)
     if (!copy_address(GR_SETTING_ANNOUNCE_PEER, GR_SETTING_PEER, card.peer, why) ||
         !copy_address(GR_SETTING_ANNOUNCE_RESP, GR_SETTING_RESP, card.resp, why))
         return gr_complain(GR_EXIT_ERROR, "%s", why);
-    gr_cluster_make(ret, PARTITIONS, 1, 1, 1, &card, 1);
+    gr_cluster_make(ret, PARTITIONS, &card, 1);
     if (gr_cluster_write(path, ret, why, GR_WHY_BYTES) != GR_OK)
         return gr_complain(GR_EXIT_ERROR, "%s", why);
     printf("Created a single-node cluster with member %s: %s\n"
-           "  It keeps ONE copy of each key until you add nodes and raise n, r and w. "
-           "See `gramme help cluster set`.\n",
+           "  It keeps ONE copy of each key until you add nodes. See `gramme help cluster join`.\n",
         card.name, path);
     return GR_EXIT_OK;
 }

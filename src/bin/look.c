@@ -1,4 +1,4 @@
-// gramme status, hints, key where, key explain: how the cluster is, and where a key is.
+// gramme status, hints: the state of the cluster.
 //
 // Nothing here is computed: what a node says is shown. `status` asks twice, one node about all and
 // each for itself, because the two may differ, and then the difference is what one wants to see.
@@ -6,7 +6,6 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <time.h>
 #include <unistd.h>
 
 #include "api/text.h"
@@ -282,6 +281,35 @@ static void add_ring_note(struct gr_table *note, const struct gr_status_node *no
     }
 }
 
+// As the node with the newest ring reports it.
+static struct gr_status_replication replication_of(const struct gr_status_node *node, int count)
+{
+    struct gr_bytes newest = {0};
+    for (int i = 0; i < count; i++)
+        if (gr_info_number(node[i].info, "gramme_ring_version") >
+            gr_info_number(newest, "gramme_ring_version"))
+            newest = node[i].info;
+    return gr_status_replication(newest);
+}
+
+static void add_replication_notes(struct gr_table *note, struct gr_status_replication found)
+{
+    if (found.has_too_few_copies)
+        add_alarm(note, "replication",
+            gr_table_format(note,
+                "too few copies: the replication factor is %d on %d nodes. Run `gramme cluster set n %d r 2 w 2` and `gramme cluster commit`.",
+                found.n, found.members, GR_MIN(found.members, 3)));
+    else if (found.n == 1)
+        gr_table_row(note,
+            (const char *const[]){
+                "replication: a single node keeps one copy of each key. See `gramme help cluster join`."});
+    if (found.lacks_overlap)
+        add_alarm(note, "replication",
+            gr_table_format(note,
+                "quorums do not overlap: with N = %d, R = %d and W = %d, a read can miss an acknowledged write. Raise r or w with `gramme cluster set`.",
+                found.n, found.r, found.w));
+}
+
 static void add_strict_note(struct gr_table *note, const struct gr_status_node *node, int count)
 {
     struct gr_writer list;
@@ -358,6 +386,7 @@ static void print_status(const struct gr_status_node *node, int count)
         "broken link: it is running, but cannot be reached by");
     add_strict_note(&note, node, count);
     add_ring_note(&note, node, count);
+    add_replication_notes(&note, replication_of(node, count));
     add_waits_note(&note, &waits);
     add_horizon_note(&note, &most);
     gr_table_print(&table);
@@ -447,9 +476,13 @@ int gr_verb_status(const struct gr_options *options, int argc, char **argv)
         print_status(node, count);
     }
     code = verdict_of(node, count);
+    struct gr_status_replication replication = replication_of(node, count);
     gr_arena_deinit(&arena);
     if (options->check && code == GR_EXIT_OK)
-        gr_complain(code, "healthy: every member is up and accepts writes");
+        gr_complain(code, "%s: every member is up and accepts writes",
+            replication.has_too_few_copies ? "too few copies"
+            : replication.lacks_overlap    ? "quorums do not overlap"
+                                           : "healthy");
     return options->check ? code : GR_EXIT_OK;
 }
 
@@ -533,134 +566,4 @@ int gr_verb_hints(const struct gr_options *options, int argc, char **argv)
         code = gr_ask_may(options, "GR.HINTS", NULL);
     return code != GR_EXIT_OK ? code
                               : show_hints(options, member, count, argc > 0 ? argv[0] : NULL);
-}
-
-// ---- key where, key explain ------------------------------------------------------------------
-
-// Asks in RESP3, which tells maps from lists.
-static enum gramme_outcome ask_about_key(struct gramme *client, const char *command,
-    const char *key, const struct gramme_reply **ret_reply)
-{
-    enum gramme_outcome outcome = gr_ask(client, ret_reply, "HELLO", "3", NULL);
-    return outcome != GRAMME_OK ? outcome : gr_ask(client, ret_reply, command, key, NULL);
-}
-
-// Asks a node about a key and shows what it says, to people with `print`.
-static int look_at_key(const struct gr_options *options, const char *command, const char *key,
-    void (*print)(const char *key, const struct gramme_reply *reply))
-{
-    struct gramme *client = gr_ask_open_keys(options);
-    if (client == NULL)
-        return GR_EXIT_USAGE;
-    const struct gramme_reply *reply = NULL;
-    enum gramme_outcome outcome = ask_about_key(client, command, key, &reply);
-    int code = GR_EXIT_OK;
-    if (outcome != GRAMME_OK) {
-        code = gr_ask_failed(options, client, outcome);
-    } else if (options->output == GR_OUTPUT_JSON) {
-        gr_ask_print_json(reply);
-        printf("\n");
-    } else {
-        print(key, reply);
-    }
-    gramme_close(client);
-    return code;
-}
-
-static void print_where(const char *key, const struct gramme_reply *reply)
-{
-    const struct gramme_reply *nodes = gr_ask_field(reply, "nodes");
-    printf("'%s' is in slot %lld, partition %lld\n", key, (long long)gr_ask_number(reply, "slot"),
-        (long long)gr_ask_number(reply, "partition"));
-    struct gr_table table;
-    gr_table_init(&table, 5);
-    gr_table_row(&table, (const char *const[]){"", "NODE", "REDIS", "ROLE", "STATE"});
-    for (size_t i = 0; nodes != NULL && i < nodes->count; i++)
-        gr_table_row(&table,
-            (const char *const[]){gr_table_format(&table, "%zu.", i + 1),
-                gr_ask_text(&nodes->item[i], "node"), gr_ask_text(&nodes->item[i], "address"),
-                gr_ask_text(&nodes->item[i], "role"), gr_ask_text(&nodes->item[i], "state")});
-    gr_table_print(&table);
-    gr_table_deinit(&table);
-}
-
-int gr_verb_key_where(const struct gr_options *options, int argc, char **argv)
-{
-    (void)argc;
-    return look_at_key(options, "GR.WHERE", argv[0], print_where);
-}
-
-// Milliseconds since 1970 as a local time; "-" for none.
-static const char *format_time(struct gr_table *table, int64_t ms)
-{
-    if (ms <= 0)
-        return "-";
-    time_t seconds = (time_t)(ms / 1000);
-    struct tm parts;
-    char text[64];
-    localtime_r(&seconds, &parts);
-    strftime(text, sizeof(text), "%Y-%m-%d %H:%M:%S", &parts);
-    return gr_table_format(table, "%s.%03d", text, (int)(ms % 1000));
-}
-
-// "value 2", "share of 5", "field milk", "field milk, share of 5", "end".
-static const char *format_holds(
-    struct gr_table *table, const struct gramme_reply *sibling, size_t index)
-{
-    const struct gramme_reply *name = gr_ask_field(sibling, "name");
-    const char *of = gr_ask_text(sibling, "of"), *worth = gr_ask_text(sibling, "share");
-    bool share = gr_ask_field(sibling, "share") != NULL;
-    if (name == NULL)
-        return share ? gr_table_format(table, "share of %s", worth)
-                     : gr_table_format(table, "value %zu", index + 1);
-    if (strcmp(of, "end") == 0 || strcmp(of, "element") == 0) // their names say nothing
-        return of;
-    return gr_table_format(table, "%s %s%s%s", of,
-        gr_text_shown(&table->arena, gr_ask_bytes(name->text)), share ? ", share of " : "",
-        share ? worth : "");
-}
-
-static void add_replica_rows(struct gr_table *table, const struct gramme_reply *replica)
-{
-    const struct gramme_reply *siblings = gr_ask_field(replica, "siblings");
-    const char *name = gr_ask_text(replica, "node");
-    const char *answer = gr_ask_text(replica, "answer");
-    bool answered = strcmp(answer, "OK") == 0;
-    const struct gramme_reply *elements = gr_ask_field(replica, "elements");
-    if (elements != NULL)
-        gr_table_row(table, (const char *const[]){name, gr_ask_text(replica, "state"),
-                                gr_table_format(table, "%lld elements, digest %s",
-                                    (long long)elements->integer, gr_ask_text(replica, "digest")),
-                                "-", "-", "-"});
-    if (elements == NULL && (!answered || siblings == NULL || siblings->count == 0)) {
-        gr_table_row(table, (const char *const[]){name, gr_ask_text(replica, "state"),
-                                answered ? "no value" : answer, "-", "-", "-"});
-        return;
-    }
-    for (size_t i = 0; i < siblings->count; i++) {
-        const struct gramme_reply *sibling = &siblings->item[i];
-        gr_table_row(table, (const char *const[]){name, gr_ask_text(replica, "state"),
-                                format_holds(table, sibling, i), gr_ask_text(sibling, "dot"),
-                                format_time(table, gr_ask_number(sibling, "origin")),
-                                format_time(table, gr_ask_number(sibling, "expires"))});
-    }
-}
-
-static void print_explained(const char *key, const struct gramme_reply *reply)
-{
-    (void)key;
-    struct gr_table table;
-    gr_table_init(&table, 6);
-    gr_table_row(
-        &table, (const char *const[]){"NODE", "STATE", "HOLDS", "DOT", "WRITTEN", "EXPIRES"});
-    for (size_t i = 0; i < reply->count; i++)
-        add_replica_rows(&table, &reply->item[i]);
-    gr_table_print(&table);
-    gr_table_deinit(&table);
-}
-
-int gr_verb_key_explain(const struct gr_options *options, int argc, char **argv)
-{
-    (void)argc;
-    return look_at_key(options, "GR.EXPLAIN", argv[0], print_explained);
 }

@@ -43,6 +43,7 @@ gramme_sources = [gr_shell_hooks] + files(
     'import/stream.c',
     'import/verify.c',
     'init.c',
+    'key.c',
     'look.c',
     'main.c',
     'options.c',

@@ -100,7 +100,7 @@ struct gr_options {
     X(CHECK, "check", check, BOOLEAN, "", "Exit with an error if the verdict is bad")              \
     X(WAIT, "wait", wait, BOOLEAN, "", "Repeat until every exchange has completed")                \
     X(ACCEPT_LOSS, "accept-loss", accept_loss, BOOLEAN, "",                                        \
-        "Accept that acknowledged writes may be undone")
+        "Accept that acknowledged writes may be lost")
 
 #define GR_OPTION_SYMBOL(symbol, ...) GR_OPTION_##symbol,
 enum gr_option { GR_OPTIONS(GR_OPTION_SYMBOL) GR_OPTION_COUNT };

@@ -206,9 +206,9 @@ const struct gr_verb gr_verbs[] = {
         "are those of `gramme wait ready`.",
         ASKING, 0, 0, gr_verb_wait},
     {"cluster init", "Create a single-node cluster without TLS", "[--config FILE] [--KEY VALUE]...",
-        "Writes a cluster file with this node as the only member, and N = R = W = 1. The\n"
-        "node serves loopback clients without a password. Run `gramme tls init` before it\n"
-        "listens on another address.\n"
+        "Writes a cluster file with this node as the only member. The node serves\n"
+        "loopback clients without a password. Run `gramme tls init` before it listens on\n"
+        "another address.\n"
         "\n"
         "If the node has a cluster file, the command only checks it and lists its members.",
         0, 0, -1, gr_verb_cluster_init},
@@ -230,7 +230,10 @@ const struct gr_verb gr_verbs[] = {
     {"cluster join", "Stage adding a node to the ring", "NODE [WEIGHT]",
         "NODE must have been started with `--join`. After the commit, it owns a share of\n"
         "the partitions in proportion to its weight. WEIGHT defaults to the node's\n"
-        "`weight` setting.",
+        "`weight` setting.\n"
+        "\n"
+        "Unless you have set them, the replication factor follows the number of nodes up\n"
+        "to 3, and R and W are majorities of it. The plan shows any change.",
         ASKING, 1, 2, gr_verb_cluster_stage},
     {"cluster leave", "Stage decommissioning a node", "NODE",
         "After the commit, NODE transfers all its data to the other nodes. It must be up\n"
@@ -239,12 +242,12 @@ const struct gr_verb gr_verbs[] = {
         ASKING, 1, 1, gr_verb_cluster_stage},
     {"cluster remove", "Stage removing a permanently lost node", "NODE",
         "After the commit, the other nodes take over the partitions of NODE and rebuild\n"
-        "them from the remaining replicas. Data that only NODE held is lost.\n"
-        "`gramme cluster plan` reports what is at risk.\n"
+        "them from the remaining replicas. If the remaining replicas may lack\n"
+        "acknowledged writes, the command stages nothing without `--accept-loss`.\n"
         "\n"
         "The cluster rejects the removed node's store from then on. The node can join\n"
         "again with an empty data directory.",
-        ASKING, 1, 1, gr_verb_cluster_stage},
+        ASKING | GR_TAKES(ACCEPT_LOSS), 1, 1, gr_verb_cluster_stage},
     {"cluster weight", "Stage changing a node's weight", "NODE WEIGHT",
         "A node with weight 2 owns twice as many partitions as a node with weight 1.", ASKING, 2, 2,
         gr_verb_cluster_stage},
@@ -292,6 +295,7 @@ const struct gr_verb gr_verbs[] = {
         "\n"
         "    gramme cluster set n 5 r 3 w 3\n"
         "\n"
+        "Once you set `n`, `r` or `w`, it no longer follows the size of the cluster.\n"
         "`gramme help configuration` lists the allowed values of each setting.",
         ASKING, 2, 6, gr_verb_cluster_set},
     {"transfers", "Show rebalancing progress", "",

@@ -72,6 +72,7 @@ struct gr_stage_ask {
     char name[GR_NAME_BYTES_MAX + 1]; // of the member; COMMIT: of the plan, or empty: whatever is
     uint32_t weight;                  // 0: not given
     char site[GR_NAME_BYTES_MAX + 1], rack[GR_NAME_BYTES_MAX + 1];
+    bool accepts_loss; // of a removal
 };
 
 // Who the members are, and what is staged.
@@ -93,6 +94,7 @@ struct gr_cluster_view {
     // What is in force here: as the cluster file has it, unless somebody has set it (version is not
     // 0).
     struct gr_agreed agreed[GR_AGREED_KEYS];
+    bool is_n_automatic; // N follows the number of data nodes
 };
 
 // What all sessions of a node have in common. Zeroed at first.

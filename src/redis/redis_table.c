@@ -160,7 +160,7 @@ static const struct gr_redis_spec gr_cluster_subs[] = {
     {"gr.cluster|show", 2, ADMIN, DO_RUN(gr_cluster_show),
         TEXT("0.1.0", "Show members and partition ownership")},
     {"gr.cluster|stage", -4, ADMIN, DO_RUN(gr_cluster_stage),
-        HOW("(JOIN|LEAVE|REMOVE|WEIGHT|MOVE) name [weight|site] [rack]"),
+        HOW("(JOIN|LEAVE|REMOVE|WEIGHT|MOVE) name [weight|site|ACCEPT-LOSS] [rack]"),
         TEXT("0.1.0", "Stage a membership change")},
     {"gr.cluster|transfers", 2, GR_REDIS_ADMIN, DO_RUN(gr_cluster_transfers),
         TEXT("0.1.0", "Show the rebalancing progress of this node")},

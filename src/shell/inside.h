@@ -13,9 +13,13 @@
 //   membership/  talk.c      gossip and cluster time
 //                talk_scripts.c  script lookups and SCRIPT FLUSH across nodes
 //                roster.c    the members, the ring, and the partitions that each member holds
+//                card.c      this node's name, labels and addresses
 //                facts.c     the FACTS file, which persists cluster metadata
+//                recovery.c  waiting for metadata after the loss of that file
 //                agreed.c    cluster-wide settings
 //                plan.c      staging and committing membership changes
+//                replication.c  automatic values of N, R and W
+//                removal.c   the data that a removal puts at risk
 //                staged.c    merging concurrently staged changes
 //                called.c    version-vector pruning
 //                strictness.c  the patterns of strict keys
@@ -295,6 +299,7 @@ struct gr_roster {
     bool is_founding;                // the node is not told what others hold (founding-5)
     bool news, any_holds_news;       // for gr_roster_settle
     bool staged_news;
+    bool is_recovering; // recovery-2
     // gr_layout_improve of `layout`, in its arena. Version 0: it needs no plan.
     struct gr_layout planned;
     char path[GR_DATADIR_PATH_BYTES + 8]; // the file FACTS
@@ -335,6 +340,8 @@ uint32_t gr_roster_where(
     const struct gr_server *server, uint16_t place, const char *ret[GR_WHERE_MAX]);
 // Writes the file FACTS within that time.
 void gr_roster_save(struct gr_server *server, uint64_t within_ms);
+// Performs a pending write of that file now. A failure is logged, and the write is retried.
+void gr_roster_flush(struct gr_server *server);
 
 // The same at once. On failure ret_why holds one sentence.
 [[nodiscard]] enum gr_err gr_roster_save_now(
@@ -358,12 +365,54 @@ bool gr_roster_has_left(const struct gr_server *server, uint16_t member);
 // What the member says that it holds, in `arena`. False: nothing is known.
 bool gr_roster_holdings(const struct gr_server *server, uint16_t place, struct gr_arena *arena,
     struct gr_holdings *ret);
+// card.c. Fills roster.card. GR_ERR_INVALID: an address cannot be announced.
+[[nodiscard]] enum gr_err gr_card_make(struct gr_server *server, char *ret_why, size_t why_size);
 // founding.c. Commits the planned ring of a new cluster when it can. True: the node must not serve yet.
 bool gr_founding_look(struct gr_server *server);
 // The last run of that store that any member told; 0: none.
 uint64_t gr_roster_run(const struct gr_server *server, uint64_t store);
 // This node says that of itself, if that is news.
 void gr_roster_say(struct gr_server *server, enum gr_fact_kind kind, struct gr_bytes value);
+
+// ---- recovery.c ------------------------------------------------------------------------------
+
+// After the FACTS file has been read. Sets roster.is_recovering.
+[[nodiscard]] enum gr_err gr_recovery_open(
+    struct gr_server *server, bool has_ring, char *ret_why, size_t why_size);
+// Ends the recovery if the metadata has arrived. True: the store must not be opened yet.
+bool gr_recovery_waits(struct gr_server *server);
+// Tells the operator why the node waits.
+void gr_recovery_log(const struct gr_server *server);
+
+// ---- replication.c, removal.c ----------------------------------------------------------------
+
+struct gr_plan;
+// Adds a warning to the plan that is being examined (plan.c).
+[[gnu::format(printf, 2, 3)]] void gr_plan_note(struct gr_plan *plan, const char *format, ...);
+// A cluster of replication-5 has an N that is neither automatic nor chosen.
+bool gr_replication_is_n_automatic(const struct gr_server *server);
+bool gr_replication_is_n_chosen(const struct gr_server *server);
+// Whether the commit of these changes must add the entry GR_AGREED_CHOSEN_N.
+bool gr_replication_records_n(const struct gr_server *server, const struct gr_staged *staged);
+// Sets staged->n if N is automatic.
+void gr_replication_follow(const struct gr_server *server, struct gr_staged *staged);
+// The value of an automatic R or W. 0: the setting is another one, or is not automatic.
+uint8_t gr_replication_quorum(const struct gr_server *server, enum gr_agreed_key key);
+// W with that replication factor. A quorum by site counts as a majority.
+uint8_t gr_replication_copies(const struct gr_server *server, uint8_t n);
+// The name of a chosen quorum that exceeds n, or NULL. `r` and `w` are the staged values, or 0.
+const char *gr_replication_exceeding(
+    const struct gr_server *server, uint8_t n, uint8_t r, uint8_t w);
+// These add notes to server->plan. After a refusal, the first note has the reason.
+bool gr_replication_is_refused(struct gr_server *server);
+void gr_replication_note(struct gr_server *server);
+// For each partition, the number of holders that the changes do not remove. The array is in `arena`.
+const uint16_t *gr_removal_count_holders(
+    const struct gr_server *server, const struct gr_staged *staged, struct gr_arena *arena);
+void gr_removal_note(struct gr_server *server, const struct gr_layout_member *gone);
+// True: the changes can lose data that the operator has not given up, and ret_loss describes it.
+bool gr_removal_is_refused(const struct gr_server *server, const struct gr_staged *staged,
+    char ret_loss[GR_PLAN_WHY_BYTES]);
 
 // ---- actors that are over --------------------------------------------------------------------
 

@@ -221,8 +221,9 @@ static void end_talks(struct gr_server *server)
 
 void gr_server_told(struct gr_server *server)
 {
-    if (!server->waiting || server->roster.layout.version == 0)
+    if (!server->waiting || server->roster.layout.version == 0 || gr_recovery_waits(server))
         return;
+    gr_roster_flush(server); // recovery-1
     server->waiting = false;
     end_talks(server);
     uv_timer_start(&server->run, on_run, 0, 0);
@@ -605,10 +606,13 @@ static int start(struct gr_server *server)
         code = gr_server_listen(server);
     if (code != GR_SERVER_OK)
         return code;
-    server->waiting = server->roster.layout.version == 0;
+    server->waiting = gr_recovery_waits(server) || server->roster.layout.version == 0;
     if (server->waiting) {
-        gr_log(GR_LOG_INFO, "joining: waiting to receive the ring from a member at %s",
-            gr_config_text(server->config, GR_SETTING_JOIN));
+        if (server->roster.is_recovering)
+            gr_recovery_log(server);
+        else
+            gr_log(GR_LOG_INFO, "joining: waiting to receive the ring from a member at %s",
+                gr_config_text(server->config, GR_SETTING_JOIN));
         (void)sd_notify(0, "STATUS=Waiting to receive the ring from a member");
         begin_talks(server);
         return GR_SERVER_OK;

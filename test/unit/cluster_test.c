@@ -45,7 +45,7 @@ static void make(struct gr_cluster *ret, uint16_t count)
     snprintf(member[1].site, sizeof(member[1].site), "north");
     snprintf(member[2].rack, sizeof(member[2].rack), "r%d", 7);
     member[2].weight = 20;
-    gr_cluster_make(ret, 64, 3, 2, 2, member, count);
+    gr_cluster_make(ret, 64, member, count);
 }
 
 static void test_there_and_back(void **state)
@@ -70,6 +70,7 @@ static void test_there_and_back(void **state)
     assert_int_equal(again.setting[GR_AGREED_DURABILITY], GR_DURABILITY_BUFFERED);
     assert_int_equal(again.setting[GR_AGREED_SYNC_INTERVAL], 250);
     assert_int_equal(again.n, 3);
+    assert_false(again.has_n || again.has_setting[GR_AGREED_R] || again.has_setting[GR_AGREED_W]);
     assert_int_equal(again.partitions, 64);
     assert_int_equal(again.member_count, 5);
     for (int i = 0; i < 5; i++)
@@ -111,6 +112,8 @@ static const struct {
 } bad[] = {
     {"", "`format = ...` is missing"},
     {HEAD, "n is 1, but the file lists only 0 members"},
+    {"format = 1\n" ID SECRET "partitions = 16\n", "`member = ...` is missing"},
+    {"format = 1\n" ID SECRET "partitions = 16\nw = 2\n" MEMBER, "r and w must not exceed"},
     {"format = 1\n" SECRET "partitions = 16\nn = 1\nr = 1\nw = 1\n" MEMBER,
         "`cluster = ...` is missing"},
     {HEAD "color = red\n" MEMBER, ":8: unknown key \"color\""},

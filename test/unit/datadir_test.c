@@ -28,8 +28,8 @@ static int set_up(void **state)
     if (mkdtemp(root) == NULL)
         return -1;
     snprintf(dir, sizeof(dir), "%s/data", root);
-    gr_cluster_make(&cluster, 16, 1, 1, 1, &member, 1);
-    gr_cluster_make(&stranger, 16, 1, 1, 1, &member, 1);
+    gr_cluster_make(&cluster, 16, &member, 1);
+    gr_cluster_make(&stranger, 16, &member, 1);
     return 0;
 }
 

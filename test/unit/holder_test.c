@@ -170,11 +170,47 @@ static void test_places(void **state)
     close_side(&side);
 }
 
+// The quorum of a read with `r` when N has gone from `before_n` to 3, and `voters` positions have a voter.
+static uint8_t read_quorum(uint8_t before_n, uint8_t voters, uint8_t default_r, uint8_t r)
+{
+    struct gr_member member[N] = {{.id = 1}, {.id = 2}, {.id = 3}};
+    struct gr_ring before, ring;
+    gr_ring_init(&before, 1, before_n, member, N);
+    gr_ring_follow(&ring, &before, member, N, N, (uint16_t[]){0, 1, 2});
+    struct gr_node_config config = gr_node_config_default();
+    config.actor = (struct gr_actor){1, 1};
+    config.ring = &ring;
+    config.r = default_r;
+    struct gr_node *node = gr_node_new(&config);
+    struct gr_preference list = gr_ring_preference(&ring, 0);
+    list.held = (uint8_t)((1U << voters) - 1);
+    uint8_t quorum = gr_holder_read_quorum(node, &list, r);
+    gr_node_free(node);
+    gr_ring_deinit(&ring);
+    gr_ring_deinit(&before);
+    return quorum;
+}
+
+// holder-9.
+static void test_reads_while_n_rises(void **state)
+{
+    (void)state;
+    assert_int_equal(read_quorum(1, 1, 2, 2), 1);
+    assert_int_equal(read_quorum(1, 2, 2, 2), 2);
+    assert_int_equal(read_quorum(1, 3, 2, 2), 2);
+    assert_int_equal(read_quorum(1, 0, 2, 2), 2);
+    assert_int_equal(read_quorum(2, 1, 2, 2), 2); // A previous holder is lost.
+    assert_int_equal(read_quorum(3, 1, 2, 2), 2); // N has not risen.
+    assert_int_equal(read_quorum(1, 1, 2, 3), 3); // The request has its own quorum.
+    assert_int_equal(read_quorum(1, 1, GR_QUORUM_EACH, GR_QUORUM_EACH), GR_QUORUM_EACH);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_voters),
         cmocka_unit_test(test_places),
+        cmocka_unit_test(test_reads_while_n_rises),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

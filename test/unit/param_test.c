@@ -228,7 +228,7 @@ static int check_cluster_file(void)
     struct gr_card member = {.name = "n1", .host = "h1", .peer = "h1:7390", .resp = "h1:7379"};
     struct gr_cluster cluster;
     struct gr_writer out;
-    gr_cluster_make(&cluster, 8, 1, 1, 1, &member, 1);
+    gr_cluster_make(&cluster, 8, &member, 1);
     gr_writer_init(&out, GR_CLUSTER_FILE_BYTES_MAX);
     gr_cluster_print(&out, &cluster);
     gr_write_bytes(&out, gr_bytes_text("secret_N\npepper"));

@@ -103,7 +103,7 @@ static int set_up(void **state)
     if (mkdtemp(root) == NULL)
         return -1;
     snprintf(dir, sizeof(dir), "%s/data", root);
-    gr_cluster_make(&cluster, PARTITIONS, 1, 1, 1, &member, 1);
+    gr_cluster_make(&cluster, PARTITIONS, &member, 1);
     if (gr_datadir_open(dir, &cluster, "n1", "rocksdb", &datadir, why, sizeof(why)) != GR_OK)
         return -1;
     first_id = datadir.store_id;

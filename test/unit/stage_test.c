@@ -100,7 +100,8 @@ static void test_quorums_and_removed_store(void **state)
 {
     (void)state;
     struct gr_staged begun = gr_stage_begin(&arena, &layout), quorums, removal;
-    struct gr_change remove = {.op = GR_CHANGE_REMOVE, .card = &card[1], .store = 77};
+    struct gr_change remove = {
+        .op = GR_CHANGE_REMOVE, .card = &card[1], .store = 77, .accepts_loss = true};
     assert_int_equal(gr_stage_n(&begun, 2, 1, 2, &quorums), GR_STAGE_OK);
     assert_string_equal(quorums.what, "N to 2 and R to 1 and W to 2");
     assert_int_equal(gr_stage_n(&quorums, 2, 1, 2, &removal), GR_STAGE_UNCHANGED);
@@ -111,6 +112,7 @@ static void test_quorums_and_removed_store(void **state)
             GR_STAGE_OK);
         struct gr_staged merged = told(&both.staged);
         assert_true(merged.n == 2 && merged.r == 1 && merged.w == 2);
+        assert_non_null(strstr(merged.what, "remove n2" GR_STAGE_ACCEPTS_LOSS));
         for (uint16_t i = 0; i < merged.member_count; i++)
             assert_int_equal(
                 merged.member[i].store, strcmp(merged.member[i].name, "n2") == 0 ? 77 : 0);

@@ -51,9 +51,31 @@ static void not_compared(void **state)
     expect((struct reported[]){{150, 8, 60}, {50, 8, 60}, {0, 0, 0}}, (int[]){50, -50, 0});
 }
 
+// api/status-4.
+static void replication(void **state)
+{
+    (void)state;
+    static const struct {
+        int members, n, r, w;
+        bool has_too_few_copies, lacks_overlap;
+    } rows[] = {{1, 1, 1, 1, false, false}, {2, 1, 1, 1, true, false}, {2, 2, 2, 2, false, false},
+        {3, 2, 2, 2, true, false}, {9, 3, 2, 2, false, false}, {3, 3, 1, 2, false, true},
+        {3, 3, 1, 3, false, false}, {6, 6, 0, 2, false, false}};
+    for (size_t i = 0; i < GR_COUNT(rows); i++) {
+        char text[160];
+        snprintf(text, sizeof text,
+            "gramme_members:%d\r\ngramme_replicas_per_key:%d\r\ngramme_read_quorum:%d\r\n"
+            "gramme_write_quorum:%d\r\n",
+            rows[i].members, rows[i].n, rows[i].r, rows[i].w);
+        struct gr_status_replication found = gr_status_replication(gr_bytes_text(text));
+        assert_int_equal(found.has_too_few_copies, rows[i].has_too_few_copies);
+        assert_int_equal(found.lacks_overlap, rows[i].lacks_overlap);
+    }
+}
+
 int main(void)
 {
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(threshold), cmocka_unit_test(weights), cmocka_unit_test(not_compared)};
+    const struct CMUnitTest tests[] = {cmocka_unit_test(threshold), cmocka_unit_test(weights),
+        cmocka_unit_test(not_compared), cmocka_unit_test(replication)};
     return cmocka_run_group_tests_name("status", tests, NULL, NULL);
 }

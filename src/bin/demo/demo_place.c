@@ -122,9 +122,7 @@ static int make_cluster(struct gr_demo *demo, const struct gr_options *options)
         snprintf(member[i].host, sizeof(member[i].host), "n%d", i + 1);
         set_addresses(&member[i], i, port_base);
     }
-    uint8_t n = (uint8_t)GR_MIN(nodes, 3);
-    uint8_t quorum = (uint8_t)(n / 2 + 1);
-    gr_cluster_make(&demo->cluster, PARTITIONS, n, quorum, quorum, member, (uint16_t)nodes);
+    gr_cluster_make(&demo->cluster, PARTITIONS, member, (uint16_t)nodes);
     return GR_EXIT_OK;
 }
 

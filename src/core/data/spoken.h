@@ -8,4 +8,7 @@
 
 enum { GR_SPOKEN_OLDEST = 8, GR_SPOKEN_NEWEST = 9 };
 
+// The metadata entry which records that the operator has set N (shell/membership/replication.c).
+enum { GR_SPOKEN_CHOSEN_N = GR_SPOKEN_NEWEST };
+
 #endif

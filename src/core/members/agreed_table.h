@@ -18,6 +18,8 @@ enum { GR_SYNC_INTERVAL_MS_MAX = 1000, GR_MAX_AGE_MS_MAX = 24 * 3600 * 1000 };
 
 // The number of `full_error`. Data and peers of 0.5.0 can have a value for it, which is ignored.
 enum { GR_AGREED_RETIRED = 16 };
+// The number of the entry which records that the operator has set N. It is encoded like `r`.
+enum { GR_AGREED_CHOSEN_N = 0 };
 
 // X(symbol, number, name, type, default, first protocol version, summary)
 //

@@ -34,6 +34,8 @@
 //   holder-8  A node that has cleared its flag under holder-5 sets it again if it stops being an owner before
 //       the transfer has ended. It may have the only copy of a write, so the owners must poll it (lag-1). It
 //       then counts as `passed`. A restart in between forgets this.
+//   holder-9  After N has risen, the new positions have no previous holder. While a partition has fewer voters than
+//       the default R, a read with that quorum asks all of them. They must be at least as many as the previous N.
 //
 // Source: §4.9. Owns: node->holding. Limits: Q bits (one per partition) for each member.
 #include "core/placement/holder.h"
@@ -177,6 +179,15 @@ struct gr_preference gr_holder_readers(const struct gr_node *node, uint32_t part
     if (own >= 0 && !GR_RULE(node, SERVE_EARLY))
         set_voter(&list, (uint8_t)own, node->config.self);
     return list;
+}
+
+uint8_t gr_holder_read_quorum(
+    const struct gr_node *node, const struct gr_preference *list, uint8_t r)
+{
+    uint8_t voters = gr_need_bits(list->held), before_n = node->ring->before_n;
+    bool is_growing = before_n > 0 && before_n <= voters; // holder-9
+    gr_assert(voters <= list->n);
+    return is_growing && r == node->config.r && !gr_quorum_by_site(r) ? GR_MIN(r, voters) : r;
 }
 
 // ---- this node -------------------------------------------------------------------------------

@@ -20,6 +20,9 @@ struct gr_holding {
 struct gr_preference gr_holder_list(const struct gr_node *node, uint32_t partition);
 // Returns the preference list for a get. It differs from gr_holder_list only in a mutation test.
 struct gr_preference gr_holder_readers(const struct gr_node *node, uint32_t partition);
+// Returns the quorum that a read with quorum `r` needs of that list (holder-9).
+uint8_t gr_holder_read_quorum(
+    const struct gr_node *node, const struct gr_preference *list, uint8_t r);
 // Returns true if the current ring assigns the partition to this node.
 bool gr_holder_owns(const struct gr_node *node, uint32_t partition);
 // Returns true if this node accepts writes for the partition.

@@ -74,6 +74,8 @@ static bool add_words(char what[GR_LAYOUT_WHAT_BYTES], const struct gr_change *c
     gr_assert((size_t)change->op < GR_COUNT(verb));
     bool fits = (what[0] == '\0' || add_text(what, ", ")) && add_text(what, verb[change->op]) &&
                 add_text(what, change->card->name);
+    if (change->accepts_loss)
+        fits = fits && add_text(what, GR_STAGE_ACCEPTS_LOSS);
     if (change->op == GR_CHANGE_WEIGHT)
         fits = fits && add_text(what, " to ") && add_number(what, change->weight);
     if (change->op == GR_CHANGE_MOVE)

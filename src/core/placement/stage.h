@@ -31,7 +31,11 @@ struct gr_change {
     uint32_t weight;            // WEIGHT; JOIN: 0 is that of the card. From 1 to GR_WEIGHT_MAX
     const char *site, *rack;    // MOVE: up to GR_NAME_BYTES_MAX bytes
     uint64_t store;             // REMOVE: the member's store now, or 0
+    bool accepts_loss;          // REMOVE: the description gets GR_STAGE_ACCEPTS_LOSS
 };
+
+// No name or label contains a space, so no other change has these words.
+#define GR_STAGE_ACCEPTS_LOSS " accepting loss"
 
 // Why a change cannot be staged.
 enum gr_stage_fault {

@@ -185,7 +185,8 @@ void gr_dump_start(struct gr_node *node, const struct gr_request *request)
     dump->partition = gr_ring_partition(node->ring, (uint16_t)(dump->cursor >> 38));
     dump->end = gr_merkle_first(node->ring, dump->partition, gr_merkle_leaves(node->ring));
     dump->list = gr_holder_list(node, dump->partition);
-    dump->need = gr_site_need(node->ring, &dump->list, request->r, node->config.self);
+    dump->need = gr_site_need(node->ring, &dump->list,
+        gr_holder_read_quorum(node, &dump->list, request->r), node->config.self);
     dump->unasked = dump->list.held;
     ask_enough(node, dump);
     gr_timer_set(

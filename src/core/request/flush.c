@@ -198,7 +198,8 @@ static uint32_t count_undone(struct gr_node *node, const struct flush *flush)
     uint32_t undone = 0;
     for (uint32_t p = 0; p < node->ring->partitions; p++) {
         struct gr_preference list = gr_holder_list(node, p);
-        struct gr_need r = gr_site_need(node->ring, &list, flush->r, node->config.self);
+        struct gr_need r = gr_site_need(
+            node->ring, &list, gr_holder_read_quorum(node, &list, flush->r), node->config.self);
         struct gr_need w = gr_site_need(node->ring, &list, flush->w, node->config.self);
         unsigned there = 0;
         for (uint8_t i = 0; i < list.n; i++)

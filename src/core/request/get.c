@@ -620,10 +620,9 @@ void gr_get_timer(struct gr_node *node, struct gr_call *call)
         gr_get_set_timer(node, get);
         return;
     }
-    const uint16_t *owner = get->list.voter;
     for (uint8_t i = 0; i < get->list.n; i++)
-        if (get->state[i] == GR_GET_ASKED && owner[i] != node->config.self)
-            gr_peer_sample(&node->peer[owner[i]], GR_ASK_READ,
+        if (get->state[i] == GR_GET_ASKED && get->list.voter[i] != node->config.self)
+            gr_peer_sample(&node->peer[get->list.voter[i]], GR_ASK_READ,
                 (struct gr_span){node->now.ns - get->asked_at[i].ns});
     if (get->answered) {
         end_late(node, get);
@@ -659,12 +658,13 @@ void gr_get_start(struct gr_node *node, const struct gr_asker *asker, const stru
     get->partition = gr_ring_partition(node->ring, key->slot);
     get->list = gr_holder_readers(node, get->partition);
     get->options = *options;
+    get->options.r = gr_holder_read_quorum(node, &get->list, options->r);
     get->options.scope =
         options->explain ? GR_SCOPE_ALL : gr_scope_copy(&get->call.arena, &options->scope);
     if (options->round > 0 || options->scope.section != NULL || options->scope.all ||
         options->is_behind)
         gr_combine_init(node, get);
-    get->need = gr_site_need(node->ring, &get->list, options->r, gr_asker_member(node, asker));
+    get->need = gr_site_need(node->ring, &get->list, get->options.r, gr_asker_member(node, asker));
     gr_assert(gr_need_total(&get->need) <= get->list.n); // or nobody could be answered
     gr_assert(get->list.n <= GR_REPLICAS_MAX);
     for (uint8_t i = 0; i < get->list.n; i++) {

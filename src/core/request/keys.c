@@ -455,7 +455,8 @@ static void ask_partition(struct gr_node *node, struct gr_keys *scan)
         gr_call_rename(node, &scan->call, gr_node_id(node));
     scan->partition = gr_ring_partition(node->ring, (uint16_t)(scan->cursor >> 38));
     scan->list = gr_holder_list(node, scan->partition);
-    scan->need = gr_site_need(node->ring, &scan->list, scan->r, node->config.self);
+    scan->need = gr_site_need(node->ring, &scan->list,
+        gr_holder_read_quorum(node, &scan->list, scan->r), node->config.self);
     memset(scan->page, 0, sizeof scan->page);
     scan->disputed = false;
     scan->call.deadline = gr_instant_after(node->now, node->config.read_timeout);

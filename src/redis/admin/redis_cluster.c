@@ -351,7 +351,7 @@ GR_REDIS_RUN(gr_cluster_stage)
         enum gr_change_op op;
         uint32_t least, most; // words behind the name
     } ops[] = {{"join", GR_CHANGE_JOIN, 0, 1}, {"leave", GR_CHANGE_LEAVE, 0, 0},
-        {"remove", GR_CHANGE_REMOVE, 0, 0}, {"weight", GR_CHANGE_WEIGHT, 1, 1},
+        {"remove", GR_CHANGE_REMOVE, 0, 1}, {"weight", GR_CHANGE_WEIGHT, 1, 1},
         {"move", GR_CHANGE_MOVE, 1, 2}};
     struct gr_stage_ask what = {.what = GR_STAGE_CHANGE};
     uint32_t more = cmd->arg_count - 4, at = 0;
@@ -368,6 +368,12 @@ GR_REDIS_RUN(gr_cluster_stage)
         if (!take_word(cmd, cmd->arg[4], false, what.site) ||
             (more > 1 && !take_word(cmd, cmd->arg[5], false, what.rack)))
             return;
+    } else if (what.op == GR_CHANGE_REMOVE) {
+        what.accepts_loss = more > 0;
+        if (more > 0 && !gr_redis_is(cmd->arg[4], "accept-loss")) {
+            gr_redis_fail_syntax(cmd);
+            return;
+        }
     } else if (more > 0 && !take_weight(cmd, cmd->arg[4], &what.weight)) {
         return;
     }
@@ -377,21 +383,26 @@ GR_REDIS_RUN(gr_cluster_stage)
 // ---- settings of the cluster -----------------------------------------------------------------
 
 // N belongs to the ring: its version is that of the ring with which it came.
-static void reply_n(const struct gr_resp *resp, const struct gr_layout *now)
+static void reply_n(const struct gr_resp *resp, const struct gr_cluster_view *view)
 {
+    const struct gr_layout *now = view->now;
     const struct gr_layout_step *step = NULL;
     for (uint32_t i = now->step_count; i-- > 0 && step == NULL;)
         if (gr_stage_says_n(now->step[i].what))
             step = &now->step[i];
     bool is_set = step != NULL, known = now->version > 0;
-    bool is_first = !is_set && known && now->step[0].version == 1;
+    bool is_first = !is_set && !view->is_n_automatic && known && now->step[0].version == 1;
     gr_resp_map(resp, 6);
     gr_resp_entry_text(resp, "name", "n");
     gr_resp_text(resp, "value");
     char value[4] = {(char)('0' + now->n % 10)};
     gr_resp_text(resp, value);
     // The steps do not reach back for ever.
-    gr_resp_entry_text(resp, "origin", is_set ? "set" : is_first ? "cluster file" : "ring");
+    gr_resp_entry_text(resp, "origin",
+        is_set                 ? "set"
+        : view->is_n_automatic ? "default"
+        : is_first             ? "cluster file"
+                               : "ring");
     gr_resp_entry_text(resp, "by", is_set ? step->by : "");
     gr_resp_entry_known(resp, "at", is_set, is_set ? step->at.ms : 0);
     gr_resp_entry_integer(resp, "version", is_set ? step->version : is_first);
@@ -402,7 +413,7 @@ GR_REDIS_RUN(gr_cluster_settings)
     const struct gr_cluster_view *view = view_of(session);
     struct gr_resp resp = gr_redis_reply(session, cmd);
     gr_resp_array(&resp, GR_AGREED_KEYS);
-    reply_n(&resp, view->now);
+    reply_n(&resp, view);
     for (int key = 1; key < GR_AGREED_KEYS; key++) {
         const struct gr_agreed *agreed = &view->agreed[key];
         const struct gr_param *param = gr_agreed_param((enum gr_agreed_key)key);

@@ -132,6 +132,10 @@ static void read_replication(const struct reading *reading)
     m->role = m->ready ? "master" : "slave";
     m->link_status = m->ready ? NULL : "down";
     m->n = ring->n;
+    uint8_t r = (uint8_t)host->agreed(host->host, GR_AGREED_R);
+    uint8_t w = (uint8_t)host->agreed(host->host, GR_AGREED_W);
+    m->r = gr_quorum_by_site(r) ? 0 : r;
+    m->w = gr_quorum_by_site(w) ? 0 : w;
     m->members_up = members_up(host);
     m->partitions = ring->partitions;
     m->ring_version = ring->version;

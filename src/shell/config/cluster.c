@@ -35,18 +35,16 @@ static void set_defaults(struct gr_cluster *cluster)
 {
     for (enum gr_agreed_key key = 1; key < GR_AGREED_KEYS; key++) {
         cluster->setting[key] = gr_agreed_default(key);
-        cluster->has_setting[key] = key <= GR_AGREED_SYNC_INTERVAL;
+        cluster->has_setting[key] = key == GR_AGREED_DURABILITY || key == GR_AGREED_SYNC_INTERVAL;
     }
+    cluster->setting[GR_AGREED_R] = cluster->setting[GR_AGREED_W] = gr_cluster_majority(cluster->n);
 }
 
-void gr_cluster_make(struct gr_cluster *ret_cluster, uint32_t partitions, uint8_t n, uint8_t r,
-    uint8_t w, const struct gr_card *member, uint16_t count)
+void gr_cluster_make(struct gr_cluster *ret_cluster, uint32_t partitions,
+    const struct gr_card *member, uint16_t count)
 {
-    gr_assert(gr_quorum_fits(r, n) && gr_quorum_fits(w, n));
-    *ret_cluster = (struct gr_cluster){.partitions = partitions, .n = n};
+    *ret_cluster = (struct gr_cluster){.partitions = partitions, .n = gr_cluster_default_n(count)};
     set_defaults(ret_cluster);
-    ret_cluster->setting[GR_AGREED_R] = r;
-    ret_cluster->setting[GR_AGREED_W] = w;
     gr_assert(
         getrandom(ret_cluster->id, sizeof(ret_cluster->id), 0) == (ssize_t)sizeof(ret_cluster->id));
     gr_assert(getrandom(ret_cluster->pepper, sizeof(ret_cluster->pepper), 0) ==
@@ -351,14 +349,17 @@ static enum gr_err read_lines(struct parser *parser, struct gr_lines *lines)
     if (err != GR_ERR_NOT_FOUND)
         return err;
     parser->line = 0;
-    static const int required[] = {
-        KEY_FORMAT, KEY_CLUSTER, KEY_PARTITIONS, KEY_N, GR_AGREED_R, GR_AGREED_W};
+    static const int required[] = {KEY_FORMAT, KEY_CLUSTER, KEY_PARTITIONS};
     for (size_t i = 0; i < GR_COUNT(required); i++)
         if (parser->line_of[required[i]] == 0)
             return fault(parser, "the line `%s = ...` is missing", param_of(required[i])->name);
     err = check_secrets(parser);
     if (err != GR_OK)
         return err;
+    if (parser->line_of[KEY_N] == 0 && parser->member_count == 0)
+        return fault(parser, "the line `member = ...` is missing");
+    if (parser->line_of[KEY_N] == 0)
+        parser->number[KEY_N] = gr_cluster_default_n(parser->member_count);
     if (parser->number[KEY_N] > parser->member_count)
         return fault(parser, "the replication factor n is %d, but the file lists only %d members",
             (int)parser->number[KEY_N], parser->member_count);
@@ -381,6 +382,7 @@ enum gr_err gr_cluster_read(
         *ret_cluster = (struct gr_cluster){
             .partitions = (uint32_t)parser.number[KEY_PARTITIONS],
             .n = (uint8_t)parser.number[KEY_N],
+            .has_n = parser.line_of[KEY_N] != 0,
         };
         set_defaults(ret_cluster);
         for (enum gr_agreed_key key = 1; key < GR_AGREED_KEYS; key++) {
@@ -473,7 +475,9 @@ void gr_cluster_print(struct gr_writer *out, const struct gr_cluster *cluster)
         "# The order of the members defines the first ring: do not change it.\n");
     print(out, "format = %d\ncluster = %s\n", FORMAT, id);
     print_secrets(out, cluster);
-    print(out, "partitions = %u\nn = %u\n", cluster->partitions, cluster->n);
+    print(out, "partitions = %u\n", cluster->partitions);
+    if (cluster->has_n)
+        print(out, "n = %u\n", cluster->n);
     for (enum gr_agreed_key key = 1; key < GR_AGREED_KEYS; key++) {
         const struct gr_param *param = gr_agreed_param(key);
         if (cluster->has_setting[key])

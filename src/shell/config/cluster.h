@@ -6,9 +6,6 @@
 //     cluster = 32 hex digits
 //     secret = 64 hex digits
 //     partitions = 1024
-//     n = 3
-//     r = 2
-//     w = 2
 //     durability = commit
 //     sync_interval = 100ms
 //     member = node1 machine 127.0.0.1:7390 127.0.0.1:7379
@@ -17,8 +14,8 @@
 // A later secret is a line `secret_N`, with N from 2 to 255. A file has one secret or two. When the
 // first secret is retired, its line is renamed to `pepper` (security/secrets.c).
 //
-// Every other cluster-wide setting (core/members/agreed_table.h) can have a line too. Only r and w
-// are required.
+// The replication factor `n` and every cluster-wide setting (core/members/agreed_table.h) can have a
+// line too. Without one, n, r and w follow the size of the cluster (membership/replication.c).
 //
 // The members are those that found the cluster, and own equal parts of its first ring; who comes
 // later is not here (shell/membership/roster.c). A member is its name, its host (a key's replicas avoid
@@ -46,17 +43,29 @@ struct gr_cluster {
     struct gr_secrets secrets;
     uint8_t pepper[GR_CLUSTER_SECRET_BYTES]; // the first secret; it only salts password hashes
     uint32_t partitions;
-    uint8_t n;
+    uint8_t n; // of the first ring
+    bool has_n;
     uint32_t setting[GR_AGREED_KEYS]; // the file's value, or the built-in default
-    bool has_setting[GR_AGREED_KEYS]; // always true for r, w, durability and sync_interval
+    bool has_setting[GR_AGREED_KEYS]; // always true for durability and sync_interval
     uint16_t member_count;
     struct gr_card *member;
 };
 
-// A new cluster with an id and a secret of its own (getrandom). partitions is a power of two up to
-// GR_PARTITIONS_MAX; r and w fit n <= count; names are distinct. Copies the members.
-void gr_cluster_make(struct gr_cluster *ret_cluster, uint32_t partitions, uint8_t n, uint8_t r,
-    uint8_t w, const struct gr_card *member, uint16_t count);
+// The replication factor of a cluster with that many data nodes, unless the operator chooses one.
+static inline uint8_t gr_cluster_default_n(uint32_t nodes)
+{
+    return (uint8_t)GR_MIN(GR_MAX(nodes, 1U), 3U);
+}
+
+static inline uint8_t gr_cluster_majority(uint8_t n)
+{
+    return (uint8_t)(n / 2 + 1);
+}
+
+// A new cluster with an id and a secret of its own (getrandom), and without n, r and w. partitions is
+// a power of two up to GR_PARTITIONS_MAX; names are distinct. Copies the members.
+void gr_cluster_make(struct gr_cluster *ret_cluster, uint32_t partitions,
+    const struct gr_card *member, uint16_t count);
 void gr_cluster_deinit(struct gr_cluster *cluster);
 
 // On failure *ret_cluster is untouched and ret_why holds one sentence that names file and line:
@@ -66,7 +75,7 @@ void gr_cluster_deinit(struct gr_cluster *cluster);
 // Restricts a file that every account can access to its owner. Call it after a successful read, so
 // that no other file is changed. False: that is not permitted, and ret_why has the remedy.
 bool gr_cluster_protect(const char *path, char *ret_why, size_t why_size);
-// Appends the text of the file.
+// Writes the text of the file to an empty writer, whose maximum is at most GR_CLUSTER_FILE_BYTES_MAX.
 void gr_cluster_print(struct gr_writer *out, const struct gr_cluster *cluster);
 // Written beside, synced, and moved into place: a reader sees the old file or the new one, whole.
 [[nodiscard]] enum gr_err gr_cluster_write(

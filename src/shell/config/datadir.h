@@ -4,6 +4,7 @@
 //     LOCK       held with flock while the process lives; empty after a clean shutdown
 //     store/     the engine's files
 //     FACTS      what this node knew of the cluster when it last ran; see facts.h
+//     METADATA_LOST, ACCEPT_METADATA_LOSS    see recovery.c
 //     ACCESS     users and the CA, until the node has taken them into FACTS; see guard.c
 //     ca.pem     what clients are to trust, if the cluster has a CA of its own
 //     cluster    the cluster file, unless the settings name another

@@ -21,6 +21,9 @@ void gr_roster_agreed(const struct gr_server *server, enum gr_agreed_key key, st
     if (known != NULL && gr_agreed_decode(key, gr_bytes(known->value, known->size), ret) == GR_OK)
         ret->version = known->version;
     ret->is_in_file = server->cluster.has_setting[key];
+    uint8_t automatic = gr_replication_quorum(server, key);
+    if (automatic != 0)
+        ret->value = automatic;
     if (gr_agreed_is_quorum(key)) // agreed-2
         ret->value =
             gr_quorum_cut((uint8_t)ret->value, layout->version > 0 ? layout->n : server->cluster.n);
@@ -29,7 +32,7 @@ void gr_roster_agreed(const struct gr_server *server, enum gr_agreed_key key, st
 void gr_roster_learned_agreed(const struct gr_fact *fact)
 {
     struct gr_agreed agreed;
-    if (fact->key == GR_AGREED_RETIRED)
+    if (fact->key == GR_AGREED_RETIRED || fact->key == GR_AGREED_CHOSEN_N)
         return;
     enum gr_agreed_key key = 1;
     while (key < GR_AGREED_KEYS && gr_agreed_info(key)->number != fact->key)

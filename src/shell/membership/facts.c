@@ -158,9 +158,9 @@ enum gr_err gr_facts_read(const char *path, struct gr_arena *arena, struct gr_fa
     gr_hook_memory(bytes, 0);
     if (err == GR_ERR_CORRUPT)
         snprintf(ret_why, why_size,
-            "Corruption detected in %.300s (checksum mismatch or invalid contents). Restore "
-            "the file from a backup, or delete it so that this node fetches the metadata from "
-            "the members in the cluster file.",
+            "Corruption detected in %.300s (checksum mismatch or invalid contents). If other "
+            "members have the cluster metadata, move the file away and restart: this node then serves only after it has "
+            "fetched the metadata from one of them. Otherwise restore the file from a copy.",
             path);
     else if (err == GR_ERR_FORMAT)
         snprintf(ret_why, why_size,

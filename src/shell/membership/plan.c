@@ -75,10 +75,7 @@ static bool holdings_of(
 
 // ---- notes -----------------------------------------------------------------------------------
 
-static void note(struct gr_plan *plan, const char *format, ...)
-    __attribute__((format(printf, 2, 3)));
-
-static void note(struct gr_plan *plan, const char *format, ...)
+void gr_plan_note(struct gr_plan *plan, const char *format, ...)
 {
     if (plan->view.note_count == NOTES_MAX)
         return;
@@ -88,65 +85,6 @@ static void note(struct gr_plan *plan, const char *format, ...)
     vsnprintf(text, NOTE_BYTES, format, arguments);
     va_end(arguments);
     plan->note[plan->view.note_count++] = text;
-}
-
-// What a store that is removed takes with it: how many others hold each of its partitions.
-static void note_removal(
-    struct gr_server *server, struct gr_plan *plan, const struct gr_layout_member *gone)
-{
-    struct gr_holdings holdings;
-    uint32_t partitions = server->cluster.partitions, alone = 0, twice = 0;
-    uint8_t *others = gr_arena_take_zero(&plan->arena, partitions);
-    if (!holdings_of(server, gone->id, &plan->arena, &holdings)) {
-        note(plan, "%s has never reported which partitions it holds", gone->name);
-        return;
-    }
-    if (gone->store != 0 && gone->store != holdings.store) {
-        note(plan,
-            "%s has started with another data directory since its removal was staged. Only its "
-            "previous store is banned, and the node is decommissioned. To keep it in the ring, run "
-            "`gramme cluster cancel`",
-            gone->name);
-        return;
-    }
-    const struct gr_staged *staged = plan->view.staged;
-    for (uint16_t m = 0; m < server->roster.ring.member_count; m++) {
-        struct gr_holdings other;
-        uint64_t id = server->roster.ring.member[m].id;
-        bool goes = id == gone->id;
-        for (uint16_t i = 0; i < staged->member_count; i++)
-            goes |= staged->member[i].id == id && staged->member[i].gone;
-        if (goes || !holdings_of(server, id, &plan->arena, &other))
-            continue;
-        for (uint32_t p = 0; p < partitions; p++)
-            others[p] += (other.bits[p / 64] >> (p % 64) & 1) && others[p] < UINT8_MAX;
-    }
-    for (uint32_t p = 0; p < partitions; p++)
-        if (holdings.bits[p / 64] >> (p % 64) & 1) {
-            alone += others[p] == 0;
-            twice += others[p] == 1;
-        }
-    if (alone > 0)
-        note(plan,
-            "REMOVING %s LOSES DATA: no other node holds %u of its partitions. If it can be "
-            "started, start it and decommission it with `gramme cluster leave`",
-            gone->name, alone);
-    else if (twice > 0)
-        note(plan,
-            "Only one other node holds %u of the partitions of %s. Writes that are missing on "
-            "that node are lost, and a second node failure before rebalancing ends loses data",
-            twice, gone->name);
-    else
-        note(plan,
-            "Writes that two nodes acknowledged are safe without %s; writes that only it "
-            "stored are lost",
-            gone->name);
-    int place = gr_members_find(&server->talks.members, gone->id);
-    if (place == 0 || (place > 0 && gr_link_is_up(server->links.peer[place])))
-        note(plan,
-            "%s is up. Decommission it with `gramme cluster leave` to transfer its data first; "
-            "a removed node stops immediately",
-            gone->name);
 }
 
 static void note_members(struct gr_server *server, struct gr_plan *plan)
@@ -159,73 +97,26 @@ static void note_members(struct gr_server *server, struct gr_plan *plan)
         int was = gr_layout_find(plan->view.now, member->id);
         bool in = was >= 0 && !plan->view.now->member[was].out;
         if (member->gone)
-            note_removal(server, plan, member);
+            gr_removal_note(server, member);
         else if (!up && member->out && in)
-            note(plan,
+            gr_plan_note(plan,
                 "%s is unreachable from this node and cannot transfer its partitions until it is "
                 "up. If it is permanently lost, use `gramme cluster remove`",
                 member->name);
         else if (!up && !member->out && !in)
-            note(plan, "%s is unreachable from this node and receives no partitions until it is up",
+            gr_plan_note(plan,
+                "%s is unreachable from this node and receives no partitions until it is up",
                 member->name);
     }
     uint8_t n = plan->view.next->n;
     if (plan->view.placement.hosts_max < n)
-        note(plan,
+        gr_plan_note(plan,
             "There are distinct hosts for only %u replicas of a key, but the replication "
             "factor is %u: some replicas share a host",
             plan->view.placement.hosts_max, n);
 }
 
-// The R or W after the commit, or 0 if it is by site.
-static uint8_t number_of(const struct gr_plan *plan, enum gr_agreed_key key)
-{
-    uint8_t staged = key == GR_AGREED_R ? plan->view.staged->r : plan->view.staged->w;
-    uint8_t asked = staged != 0 ? staged : (uint8_t)plan->view.agreed[key].value;
-    return gr_quorum_by_site(asked) ? 0 : asked;
-}
-
-// What another N makes of R and W. A read meets every write that was acknowledged as long as R + W
-// is more than the N by which each of the two went.
-static void note_n(struct gr_plan *plan)
-{
-    uint8_t was = plan->view.now->n, n = plan->view.next->n;
-    uint8_t r = number_of(plan, GR_AGREED_R), w = number_of(plan, GR_AGREED_W);
-    bool has_quorums = plan->view.staged->r != 0 || plan->view.staged->w != 0;
-    if (r == 0 || w == 0)
-        return;
-    if (has_quorums && r + w <= GR_MAX(n, was))
-        note(plan,
-            "R + W is %u: with replication factor %u, a read may miss an acknowledged write%s",
-            r + w, r + w <= n ? n : was, r + w <= n ? "" : " until rebalancing ends");
-    if (has_quorums || n == was || r + w <= was)
-        return;
-    if (r + w <= n)
-        note(plan,
-            "R + W is %u: with replication factor %u, a read may miss an acknowledged write "
-            "unless R + W is at least %u. Raise r or w after the commit, or stage them with "
-            "n: `gramme cluster set n N r R w W`",
-            r + w, n, n + 1);
-    else if (n < was)
-        note(plan,
-            "Do not change r or w until rebalancing ends: R + W = %u exceeds the old "
-            "replication factor %u, which still applies to writes that have not been "
-            "transferred",
-            r + w, was);
-}
-
 // ---- the view --------------------------------------------------------------------------------
-
-// The first of r and w that asks for more than so many replicas, or NULL. A staged one fits.
-static const char *asked_for_more(const struct gr_server *server, uint8_t n, uint8_t r, uint8_t w)
-{
-    static const enum gr_agreed_key keys[] = {GR_AGREED_R, GR_AGREED_W};
-    for (size_t i = 0; i < GR_COUNT(keys); i++)
-        if ((keys[i] == GR_AGREED_R ? r : w) == 0 &&
-            !gr_quorum_fits((uint8_t)server->roster.agreed[keys[i]], n))
-            return gr_agreed_param(keys[i])->name;
-    return NULL;
-}
 
 static void name_plan(const struct gr_server *server, struct gr_cluster_view *view)
 {
@@ -243,9 +134,10 @@ static void look_at_plan(struct gr_server *server, struct gr_plan *plan)
         return;
     view->staged = staged;
     name_plan(server, view);
-    const char *too_many = asked_for_more(server, staged->n, staged->r, staged->w);
+    gr_replication_follow(server, staged);
+    const char *too_many = gr_replication_exceeding(server, staged->n, staged->r, staged->w);
     if (too_many != NULL) {
-        note(plan,
+        gr_plan_note(plan,
             "This plan cannot be committed: the new replication factor %u is less than %s. Run "
             "`gramme cluster set %s %u` first",
             staged->n, too_many, too_many, staged->n);
@@ -254,20 +146,30 @@ static void look_at_plan(struct gr_server *server, struct gr_plan *plan)
     enum gr_err err = gr_layout_plan(&plan->arena, view->now, staged->member, staged->member_count,
         staged->n, next, &view->placement);
     if (err == GR_ERR_MALFORMED) {
-        note(plan, "This plan cannot be committed: it was staged for another ring. Discard it with "
-                   "`gramme cluster cancel`");
+        gr_plan_note(plan,
+            "This plan cannot be committed: it was staged for another ring. Discard it with "
+            "`gramme cluster cancel`");
         return;
     }
     if (err != GR_OK) {
-        note(plan,
+        gr_plan_note(plan,
             "This plan cannot be committed: the replication factor is %u, but only %u data "
             "nodes would remain",
             staged->n, gr_stage_owners(staged));
         return;
     }
+    char loss[GR_PLAN_WHY_BYTES];
+    if (gr_removal_is_refused(server, staged, loss)) {
+        gr_plan_note(plan,
+            "This plan cannot be committed. %s. To accept that, run `gramme cluster cancel` and stage the removal with --accept-loss",
+            loss);
+        return;
+    }
+    if (gr_replication_is_refused(server))
+        return;
     view->next = next;
     gr_plan_estimate(server, view);
-    note_n(plan);
+    gr_replication_note(server);
     note_members(server, plan);
 }
 
@@ -305,6 +207,7 @@ const struct gr_cluster_view *gr_plan_look(struct gr_server *server)
     look_at_lost(server, plan);
     for (int key = 1; key < GR_AGREED_KEYS; key++)
         gr_roster_agreed(server, (enum gr_agreed_key)key, &plan->view.agreed[key]);
+    plan->view.is_n_automatic = gr_replication_is_n_automatic(server);
     if (plan->view.now->version > 0)
         look_at_plan(server, plan);
     return &plan->view;
@@ -415,7 +318,7 @@ static const char *stage_n(struct gr_server *server, const struct gr_stage_ask *
     if (r > n || w > n)
         return "A staged quorum exceeds this replication factor. Stage r and w again with it, or "
                "run `gramme cluster cancel`";
-    const char *too_many = asked_for_more(server, n, r, w);
+    const char *too_many = gr_replication_exceeding(server, n, r, w);
     if (too_many != NULL) {
         snprintf(why, GR_PLAN_WHY_BYTES,
             "Replication factor %u is less than %s, and a quorum cannot exceed the number of "
@@ -425,6 +328,8 @@ static const char *stage_n(struct gr_server *server, const struct gr_stage_ask *
     }
     if (server->roster.planned.version != 0 && staged.what[0] == '\0')
         staged.n = 0; // founding-3: the same N is a change too, because its plan applies the labels
+    if (!gr_replication_is_n_chosen(server) && !gr_stage_says_n(staged.what))
+        staged.n = 0; // replication-1: so is the choice of the present N
     enum gr_stage_fault fault = gr_stage_n(&staged, n, r, w, &next);
     if (fault == GR_STAGE_OK)
         return say_staged(server, &next);
@@ -464,8 +369,12 @@ static const char *stage(struct gr_server *server, const struct gr_stage_ask *as
     if (ask->op == GR_CHANGE_JOIN && place >= 0 && server->roster.ring.member[place].gone)
         return "The node was removed and its store is banned. Restart it with an empty data "
                "directory before it joins again";
-    struct gr_change change = {
-        .op = ask->op, .card = &card, .weight = ask->weight, .site = ask->site, .rack = ask->rack};
+    struct gr_change change = {.op = ask->op,
+        .card = &card,
+        .weight = ask->weight,
+        .site = ask->site,
+        .rack = ask->rack,
+        .accepts_loss = ask->accepts_loss};
     if (place >= 0)
         change.store = gr_roster_store(server, (uint16_t)place);
     struct gr_staged staged, next;
@@ -474,6 +383,14 @@ static const char *stage(struct gr_server *server, const struct gr_stage_ask *as
     const char *fault = explain(gr_stage_change(&plan->arena, &staged, &change, &next), &change);
     if (fault != NULL) {
         snprintf(why, GR_PLAN_WHY_BYTES, "%s: %s", card.name, fault);
+        return why;
+    }
+    char loss[GR_PLAN_WHY_BYTES];
+    if (ask->op == GR_CHANGE_REMOVE && gr_removal_is_refused(server, &next, loss)) {
+        snprintf(why, GR_PLAN_WHY_BYTES,
+            "%.300s. If the node can be started, decommission it with `gramme cluster leave`. "
+            "Otherwise repeat the command with --accept-loss; nothing was staged",
+            loss);
         return why;
     }
     return say_staged(server, &next);
@@ -522,22 +439,31 @@ static const char *save(struct gr_server *server, const char *done, char *why)
     return why;
 }
 
-static bool say_setting(struct gr_server *server, enum gr_agreed_key key, uint32_t number)
+// `key` selects the encoding of the entry with that number.
+static bool say_entry(
+    struct gr_server *server, uint64_t number, enum gr_agreed_key key, uint32_t setting)
 {
-    struct gr_agreed agreed = {.value = number, .at = gr_talks_time(server)};
+    struct gr_agreed agreed = {.value = setting, .at = gr_talks_time(server)};
     memcpy(agreed.by, server->roster.card.name, sizeof agreed.by);
     struct gr_writer value;
     gr_writer_init(&value, GR_FACT_BYTES_MAX);
     gr_agreed_encode(&value, key, &agreed);
-    bool said = say(server, GR_FACT_SETTING, gr_agreed_info(key)->number, &value);
+    bool said = say(server, GR_FACT_SETTING, number, &value);
     gr_writer_deinit(&value);
     return said;
+}
+
+static bool say_setting(struct gr_server *server, enum gr_agreed_key key, uint32_t setting)
+{
+    return say_entry(server, gr_agreed_info(key)->number, key, setting);
 }
 
 // They are announced before the ring. A node that lacks the ring reduces them to its N (agreed-2).
 static bool say_quorums(struct gr_server *server, const struct gr_staged *staged)
 {
-    return (staged->r == 0 || say_setting(server, GR_AGREED_R, staged->r)) &&
+    return (!gr_replication_records_n(server, staged) ||
+               say_entry(server, GR_AGREED_CHOSEN_N, GR_AGREED_R, staged->n)) &&
+           (staged->r == 0 || say_setting(server, GR_AGREED_R, staged->r)) &&
            (staged->w == 0 || say_setting(server, GR_AGREED_W, staged->w));
 }
 

@@ -23,7 +23,6 @@
 // Owns: the ring; the file FACTS. Bounds: GR_MEMBERS_MAX members, GR_FACTS_MAX facts.
 #include <stdio.h>
 #include <string.h>
-#include <unistd.h>
 
 #include "shell/inside.h"
 #include "shell/membership/facts.h"
@@ -76,6 +75,12 @@ void gr_roster_save(struct gr_server *server, uint64_t within_ms)
         return;
     roster->save_ms = at;
     uv_timer_start(&roster->save, on_save, within_ms, 0);
+}
+
+void gr_roster_flush(struct gr_server *server)
+{
+    if (server->roster.save_ms != 0)
+        on_save(&server->roster.save);
 }
 
 // ---- what this node says of itself -----------------------------------------------------------
@@ -145,8 +150,8 @@ void gr_roster_serves(struct gr_server *server)
 // roster-5.
 static void report_ring(struct gr_server *server, uint64_t digest)
 {
-    if (digest != server->roster.reported_ring && server->roster.save_ms != 0)
-        on_save(&server->roster.save);
+    if (digest != server->roster.reported_ring)
+        gr_roster_flush(server);
     server->roster.reported_ring = digest;
 }
 
@@ -485,6 +490,8 @@ bool gr_roster_settle(struct gr_server *server)
     }
     if (roster->holds_news[0])
         say_holdings(server); // roster-2
+    if (roster->any_holds_news && roster->layout.before_n > roster->layout.n)
+        gr_roster_take_agreed(server); // replication-4
     tell_all_holds(server);
     if (server->called.any_news)
         gr_called_settle(server);
@@ -511,66 +518,6 @@ void gr_roster_begin(struct gr_server *server)
 
 // ---- beginning and end -----------------------------------------------------------------------
 
-static bool is_set(const struct gr_config *config, enum gr_setting setting)
-{
-    return strcmp(gr_config_origin(config, setting), "default") != 0;
-}
-
-// The first of these that says something.
-static void choose(char ret[GR_NAME_BYTES_MAX + 1], const char *setting, const char *line,
-    const char *known, const char *otherwise)
-{
-    const char *text = setting[0] != '\0' ? setting
-                       : line[0] != '\0'  ? line
-                       : known[0] != '\0' ? known
-                                          : otherwise;
-    memset(ret, 0, GR_NAME_BYTES_MAX + 1);
-    memcpy(ret, text, strnlen(text, GR_NAME_BYTES_MAX));
-}
-
-static const char *set_text(const struct gr_config *config, enum gr_setting setting)
-{
-    return is_set(config, setting) ? gr_config_text(config, setting) : "";
-}
-
-// What this node is, from its settings, its line in the cluster file, and what it said before.
-static enum gr_err make_card(struct gr_server *server, char *ret_why, size_t why_size)
-{
-    const struct gr_config *config = server->config;
-    const char *name = gr_config_text(config, GR_SETTING_NAME);
-    const struct gr_known *known = find_fact(server, GR_FACT_MEMBER, own_id(server));
-    const struct gr_card *line = founder(server, name), none = {.weight = 0};
-    struct gr_card said = none, *card = &server->roster.card;
-    if (known == NULL || gr_card_decode(gr_bytes(known->value, known->size), &said) != GR_OK)
-        said = none;
-    line = line != NULL ? line : &none;
-    char machine[GR_NAME_BYTES_MAX + 1] = "";
-    (void)gethostname(machine, sizeof machine - 1);
-    *card = none;
-    choose(card->name, name, "", "", "");
-    choose(card->host, set_text(config, GR_SETTING_HOST), line->host, said.host, machine);
-    choose(card->rack, set_text(config, GR_SETTING_RACK), line->rack, said.rack, "");
-    choose(card->site, set_text(config, GR_SETTING_SITE), line->site, said.site, "");
-    const char *peer =
-        is_set(config, GR_SETTING_PEER) ? gr_config_text(config, GR_SETTING_PEER) : said.peer;
-    choose(card->peer, set_text(config, GR_SETTING_ANNOUNCE_PEER), line->peer, peer,
-        gr_config_text(config, GR_SETTING_PEER));
-    const char *resp =
-        is_set(config, GR_SETTING_RESP) ? gr_config_text(config, GR_SETTING_RESP) : said.resp;
-    choose(card->resp, set_text(config, GR_SETTING_ANNOUNCE_RESP), line->resp, resp,
-        gr_config_text(config, GR_SETTING_RESP));
-    uint32_t weight = (uint32_t)gr_config_number(config, GR_SETTING_WEIGHT);
-    card->weight = is_set(config, GR_SETTING_WEIGHT) ? weight
-                   : line->weight > 0                ? line->weight
-                   : said.weight > 0                 ? said.weight
-                                                     : weight;
-    enum gr_err err =
-        gr_config_check_address(GR_SETTING_ANNOUNCE_PEER, card->peer, ret_why, why_size);
-    if (err == GR_OK)
-        err = gr_config_check_address(GR_SETTING_ANNOUNCE_RESP, card->resp, ret_why, why_size);
-    return err;
-}
-
 uint32_t gr_roster_join(const struct gr_config *config, uint32_t turn, char ret[GR_CONFIG_TEXT_MAX])
 {
     const char *list = gr_config_text(config, GR_SETTING_JOIN);
@@ -582,13 +529,9 @@ uint32_t gr_roster_join(const struct gr_config *config, uint32_t turn, char ret[
     return count;
 }
 
-// roster-4.
-static enum gr_err found(struct gr_server *server, char *ret_why, size_t why_size)
+static void meet_founders(struct gr_server *server)
 {
-    struct gr_arena arena = {0};
     const struct gr_cluster *cluster = &server->cluster;
-    struct gr_layout layout = gr_layout_first(
-        &arena, cluster->partitions, cluster->n, cluster->member, cluster->member_count);
     struct gr_writer value;
     gr_writer_init(&value, GR_FACT_BYTES_MAX);
     for (uint16_t m = 0; m < cluster->member_count; m++) {
@@ -598,6 +541,18 @@ static enum gr_err found(struct gr_server *server, char *ret_why, size_t why_siz
         gr_members_load(&server->talks.members, &card);
         gr_writer_consume(&value, value.size);
     }
+    gr_writer_deinit(&value);
+}
+
+// roster-4.
+static enum gr_err found(struct gr_server *server, char *ret_why, size_t why_size)
+{
+    struct gr_arena arena = {0};
+    const struct gr_cluster *cluster = &server->cluster;
+    struct gr_layout layout = gr_layout_first(
+        &arena, cluster->partitions, cluster->n, cluster->member, cluster->member_count);
+    struct gr_writer value;
+    gr_writer_init(&value, GR_FACT_BYTES_MAX);
     gr_layout_encode(&value, &layout);
     bool fits = !value.bad;
     struct gr_fact ring = gr_fact_make(GR_FACT_RING, 0, 1, gr_writer_bytes(&value));
@@ -651,10 +606,13 @@ enum gr_err gr_roster_open(struct gr_server *server, char *ret_why, size_t why_s
             path, name);
         return GR_ERR_NOT_FOUND;
     }
+    err = gr_recovery_open(server, known, ret_why, why_size);
     if (!known && !joins)
+        meet_founders(server);
+    if (err == GR_OK && !known && !joins && !roster->is_recovering)
         err = found(server, ret_why, why_size);
     if (err == GR_OK)
-        err = make_card(server, ret_why, why_size);
+        err = gr_card_make(server, ret_why, why_size);
     if (err == GR_OK && gr_prepare_reach(server, ret_why, why_size) != GR_OK) {
         if (!known)
             return GR_ERR_INVALID;
@@ -670,7 +628,8 @@ enum gr_err gr_roster_open(struct gr_server *server, char *ret_why, size_t why_s
     gr_roster_take_agreed(server);
     gr_staged_learned(server);
     roster->news = false;
-    return roster->save_ms != 0 ? gr_roster_save_now(server, ret_why, why_size) : GR_OK; // roster-3
+    bool must_save = roster->save_ms != 0 || !known; // roster-3, recovery-1
+    return must_save ? gr_roster_save_now(server, ret_why, why_size) : GR_OK;
 }
 
 void gr_roster_close(struct gr_server *server)
