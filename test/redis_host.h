@@ -326,23 +326,23 @@ static inline void host_hashed(struct host *host)
     }
 }
 
-static inline bool host_has_room(void *arg, struct gr_bytes name)
-{
-    (void)name;
-    return ((struct host *)arg)->shared.users.count < GR_USERS_MAX;
-}
-
-static inline bool host_keep_users(
-    void *arg, const struct gr_bytes *name, uint32_t count, struct gr_bytes value, char *why)
+static inline bool host_keep(void *arg, const struct gr_registry_type *type,
+    const struct gr_registry_change *change, uint32_t count, char *why)
 {
     struct host *host = arg;
     why[0] = 0;
-    for (uint32_t i = 0; i < count; i++) {
-        gr_users_take(&host->shared.users, gr_user_id(name[i]), value);
-        gr_assert((gr_users_find(&host->shared.users, name[i]) != NULL) == (value.size > 0));
-    }
+    for (uint32_t i = 0; i < count; i++)
+        if (type == &gr_user_registry)
+            gr_users_take(&host->shared.users, change[i].id, change[i].value);
+        else
+            gr_buckets_take(&host->shared.buckets, change[i].id, change[i].value);
     gr_redis_users_changed(host->session);
     return true;
+}
+
+static inline void host_confirm(void *arg, uint64_t id)
+{
+    (void)arg, (void)id;
 }
 
 static inline void host_audit(void *arg, const struct gr_audit_event *event)
@@ -357,20 +357,6 @@ static inline bool host_ask_guard(
     (void)arg, (void)what, (void)number, (void)resp;
     snprintf(why, GR_GUARD_WHY_BYTES, "ERR this host has neither TLS nor an audit");
     return false;
-}
-
-static inline bool host_has_bucket_room(void *arg, struct gr_bytes name)
-{
-    (void)name;
-    return ((struct host *)arg)->shared.buckets.by_id.count < GR_BUCKETS_MAX;
-}
-
-static inline bool host_keep_bucket(
-    void *arg, struct gr_bytes name, struct gr_bytes value, char *why)
-{
-    why[0] = 0;
-    gr_buckets_take(&((struct host *)arg)->shared.buckets, gr_bucket_id(name), value);
-    return true;
 }
 
 // A node that knows no ring yet.
@@ -392,8 +378,8 @@ static inline const char *host_stage(void *arg, const struct gr_stage_ask *ask, 
 
 static inline struct gr_redis *host_connect(struct host *host, const struct gr_redis_config *config)
 {
-    static const struct gr_redis_guard guard = {host_hash, host_has_room, host_keep_users,
-        host_audit, host_ask_guard, host_has_bucket_room, host_keep_bucket};
+    static const struct gr_redis_guard guard = {
+        host_hash, host_keep, host_confirm, host_audit, host_ask_guard};
     struct gr_redis_host face = {.host = host,
         .guard = &guard,
         .shared = &host->shared,

@@ -51,6 +51,7 @@ TABLE = [
     Row("e2e/reserve e2e/collections e2e/conditions", "full scale", SUITE, "e2e", long="--long"),
     Row("e2e/import e2e/large_keys e2e/words e2e/overload e2e/damage e2e/settings e2e/lua e2e/service e2e/containers",
         "full scale", SUITE, "e2e"),
+    Row("e2e/metadata", "full", SUITE),
     Row("e2e/strict_faults", "full scale", SUITE),
     Row("e2e/disk e2e/clocks e2e/relay e2e/scripts e2e/sites e2e/users", "full scale bench", SUITE, "e2e"),
     Row("e2e/members e2e/repair e2e/availability e2e/bounded e2e/certificate_files e2e/certificates e2e/checker "

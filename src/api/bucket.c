@@ -9,6 +9,8 @@
 //   bucket-4  A property that this release does not know is skipped.
 //   bucket-5  Riak's clients expect to read the quorum "one" as that word. The spelling is stored like an
 //       unknown property, so earlier releases skip it.
+//   bucket-6  Each property is one field of a catalog, so concurrent changes of different properties all
+//       apply. Of concurrent values of one property, the latest wins.
 //
 // Owns: the entries of a table. Limits: GR_BUCKETS_MAX.
 #include "api/bucket.h"
@@ -206,6 +208,80 @@ static struct gr_props decode(uint64_t id, struct gr_bytes value)
     return good && gr_reader_done(&in) ? props : (struct gr_props){0};
 }
 
+// Of a value that decode accepts.
+static struct gr_bytes name_of(struct gr_bytes value)
+{
+    struct gr_reader in = gr_reader_of(value);
+    (void)gr_read_u8(&in);
+    return gr_read_block(&in, GR_BUCKET_BYTES_MAX);
+}
+
+static void copy_prop(struct gr_props *to, const struct gr_props *from, enum gr_prop prop)
+{
+    uint16_t bit = (uint16_t)(1U << prop);
+    to->set = (uint16_t)((to->set & ~bit) | (from->set & bit));
+    to->ones = (uint16_t)((to->ones & ~bit) | (from->ones & bit));
+    to->value[prop] = gr_props_get(from, prop, 0);
+}
+
+// bucket-6. A cell has the time of its change, and then a bucket with only that property.
+static struct gr_props merge_cells(struct gr_cells cells, struct gr_bytes *ret_name)
+{
+    struct gr_props props = {};
+    uint64_t latest_ms[GR_PROP_COUNT] = {};
+    for (uint32_t i = 0; i < cells.count; i++) {
+        enum gr_prop prop = cells.cell[i].field;
+        struct gr_reader in = gr_reader_of(cells.cell[i].value);
+        uint64_t time_ms = gr_read_varint(&in);
+        struct gr_bytes value = gr_read_bytes(&in, gr_reader_left(&in));
+        struct gr_props one = decode(cells.cell[i].id, value);
+        if (prop >= GR_PROP_COUNT || !gr_props_has(&one, prop) || time_ms < latest_ms[prop])
+            continue;
+        latest_ms[prop] = time_ms;
+        copy_prop(&props, &one, prop);
+        *ret_name = name_of(value);
+    }
+    // Only concurrent changes can set both.
+    if (gr_props_get(&props, GR_PROP_ALLOW_MULT, false) &&
+        gr_props_get(&props, GR_PROP_LAST_WRITE_WINS, false))
+        copy_prop(&props, &(struct gr_props){}, GR_PROP_LAST_WRITE_WINS);
+    return props;
+}
+
+static void read_cells(struct gr_cells cells, struct gr_writer *out)
+{
+    struct gr_bytes name = {};
+    struct gr_props props = merge_cells(cells, &name);
+    gr_bucket_encode(out, name, &props);
+}
+
+static void write_cells(struct gr_catalog_change *cells, const struct gr_registry_change *change)
+{
+    struct gr_bytes name;
+    struct gr_props before = merge_cells(cells->before, &name);
+    struct gr_props after = decode(change->id, change->value);
+    struct gr_writer value;
+    gr_writer_init(&value, 2 * (size_t)GR_BUCKET_FACT_BYTES);
+    for (enum gr_prop prop = 0; prop < GR_PROP_COUNT; prop++) {
+        struct gr_props was = {}, is = {};
+        copy_prop(&was, &before, prop);
+        copy_prop(&is, &after, prop);
+        if (is.set != 0 && !(change->stated >> prop & 1) && memcmp(&was, &is, sizeof is) == 0)
+            continue;
+        gr_catalog_remove(cells, gr_cells_of_field(cells->before, prop));
+        if (is.set == 0)
+            continue;
+        gr_writer_clear(&value);
+        gr_write_varint(&value, change->time_ms);
+        gr_bucket_encode(&value, name_of(change->value), &is);
+        gr_assert(!value.bad);
+        (void)gr_catalog_add(cells, prop, gr_writer_bytes(&value), NULL);
+    }
+    gr_writer_deinit(&value);
+}
+
+const struct gr_registry_type gr_bucket_registry = {GR_FACT_BUCKET, read_cells, write_cells, NULL};
+
 void gr_buckets_take(struct gr_buckets *buckets, uint64_t id, struct gr_bytes value)
 {
     struct gr_map_node *old = gr_map_first(&buckets->by_id, id);
@@ -216,9 +292,7 @@ void gr_buckets_take(struct gr_buckets *buckets, uint64_t id, struct gr_bytes va
     struct gr_props props = decode(id, value);
     if (props.set == 0)
         return;
-    struct gr_reader in = gr_reader_of(value);
-    (void)gr_read_u8(&in);
-    struct gr_bytes name = gr_read_block(&in, GR_BUCKET_BYTES_MAX);
+    struct gr_bytes name = name_of(value);
     struct entry *entry = gr_hook_memory(NULL, sizeof *entry + name.size);
     entry->props = props;
     entry->name_size = name.size;
@@ -227,11 +301,28 @@ void gr_buckets_take(struct gr_buckets *buckets, uint64_t id, struct gr_bytes va
     gr_map_insert(&buckets->by_id, &entry->link, id);
 }
 
+static void take(void *buckets, uint64_t id, struct gr_bytes value)
+{
+    gr_buckets_take(buckets, id, value);
+}
+
+void gr_buckets_reload(struct gr_buckets *buckets, const struct gr_facts *facts, uint32_t shard)
+{
+    for (uint32_t i = 0; i < buckets->by_id.bucket_count; i++) {
+        for (const struct gr_map_node *at = buckets->by_id.bucket[i], *next; at != NULL;
+            at = next) {
+            next = at->next;
+            if (gr_registry_shard(at->hash) == shard)
+                gr_buckets_take(buckets, at->hash, gr_bytes(NULL, 0));
+        }
+    }
+    gr_registry_visit(&gr_bucket_registry, facts, shard, take, buckets);
+}
+
 void gr_buckets_load(struct gr_buckets *buckets, const struct gr_facts *facts)
 {
-    for (const struct gr_known *known = NULL;
-        (known = gr_facts_next(facts, GR_FACT_BUCKET, known)) != NULL;)
-        gr_buckets_take(buckets, known->key, gr_bytes(known->value, known->size));
+    for (uint32_t shard = 0; shard < GR_REGISTRY_SHARDS; shard++)
+        gr_buckets_reload(buckets, facts, shard);
 }
 
 void gr_buckets_visit(const struct gr_buckets *buckets,

@@ -2,20 +2,16 @@
 #ifndef GR_API_BUCKET_H
 #define GR_API_BUCKET_H
 
+#include "api/registry.h"
 #include "base/bytes.h"
 #include "base/map.h"
-#include "core/members/facts.h"
 #include "core/request.h"
 #include "wire/param.h"
 
 enum {
-    GR_BUCKETS_MAX = 1000, // that have ever had properties or been dropped
+    GR_BUCKETS_MAX = 1000, // that have properties
     GR_BUCKET_FACT_BYTES = 512,
 };
-
-#define GR_BUCKETS_FULL                                                                            \
-    "the cluster has reached the limit of %d buckets that have had properties or been dropped; "   \
-    "reuse one of their names"
 
 // The numbers are stored: append only.
 enum gr_prop {
@@ -85,7 +81,8 @@ const char *gr_bucket_check_name(struct gr_bytes name);
 
 // ---- all buckets that have properties ---------------------------------------------------------
 
-// As the value of GR_FACT_BUCKET, whose key is gr_bucket_id.
+// As an entry of the cluster metadata. `stated` of a change has a bit for each enum gr_prop.
+extern const struct gr_registry_type gr_bucket_registry;
 uint64_t gr_bucket_id(struct gr_bytes name);
 void gr_bucket_encode(struct gr_writer *out, struct gr_bytes name, const struct gr_props *props);
 
@@ -94,6 +91,7 @@ struct gr_buckets {
     struct gr_map by_id;
 };
 void gr_buckets_take(struct gr_buckets *buckets, uint64_t id, struct gr_bytes value);
+void gr_buckets_reload(struct gr_buckets *buckets, const struct gr_facts *facts, uint32_t shard);
 void gr_buckets_load(struct gr_buckets *buckets, const struct gr_facts *facts); // takes all
 void gr_buckets_visit(const struct gr_buckets *buckets,
     void (*visit)(void *host, struct gr_bytes name, const struct gr_props *props), void *host);

@@ -8,6 +8,7 @@ gr_api_sources = files(
     'metrics.c',
     'pattern.c',
     'status.c',
+    'registry.c',
     'text.c',
 )
 

@@ -422,6 +422,9 @@ static const struct gr_metric security[] = {
         "quarter of its lifetime. Absent without TLS.", WHEN(tls_ends.ms)),
     GAUGE("gramme_tls_rotating", "gramme_tls_rotating", FLAG, tls_rotating,
         "1 between `gramme tls rotate` and `gramme tls retire`. Absent without TLS.", WHEN(tls_ends.ms)),
+    GAUGE("gramme_metadata_isolated", "gramme_metadata_isolated", FLAG, metadata_isolated,
+        "1 if the node reaches no other member, so that its users, bucket properties and settings "
+        "may be outdated."),
     GAUGE("gramme_secret", NULL, NONE, secret[0],
         "The number of the cluster secret: 1 for `secret`, N for `secret_N`. During a rotation, "
         "that of the older one.", WHEN(secret[0])),

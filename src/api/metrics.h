@@ -147,6 +147,7 @@ struct gr_metrics {
     uint32_t plain_links, plain_clients;
     struct gr_wall tls_ends; // of the first certificate that nobody renews; 0: there is none
     bool tls_ends_soon, tls_rotating;
+    bool metadata_isolated;
     uint8_t secret[2];         // numbers of the cluster secrets, the oldest first; 0: none
     const char *secret_awaits; // a member that is not linked by the newer one, or NULL
     uint16_t http_port;        // 0: it has no HTTP listener

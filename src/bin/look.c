@@ -32,7 +32,7 @@ struct asked {
     // was put back.
     char names[16], horizon[64], horizon_s[24], horizon_restored[4];
     char tls[12], insecure[4], tls_left_s[24], tls_soon[4], tls_rotating[4];
-    char secret[4], secret_next[4], secret_awaits[64];
+    char secret[4], secret_next[4], secret_awaits[64], metadata_isolated[4];
     char lag_ms[24], lag_unknown[12], lag_awaits[64], lag_partition[12], hint_s[24];
     bool offers_newest;      // peer protocol version
     char waits[WAITS_BYTES]; // names, with a space between
@@ -55,6 +55,8 @@ static void copy_security(struct gr_bytes info, struct asked *ret)
     copy_info(info, "gramme_secret", ret->secret, sizeof(ret->secret));
     copy_info(info, "gramme_secret_next", ret->secret_next, sizeof(ret->secret_next));
     copy_info(info, "gramme_secret_awaits", ret->secret_awaits, sizeof(ret->secret_awaits));
+    copy_info(
+        info, "gramme_metadata_isolated", ret->metadata_isolated, sizeof(ret->metadata_isolated));
 }
 
 static void copy_disk(struct gr_bytes info, struct asked *ret)
@@ -217,6 +219,10 @@ static void add_security_notes(struct gr_table *note, const char *name, const st
                       asked->secret, asked->secret_next, asked->secret_awaits,
                       asked->secret_awaits[0] != 0 ? " is not linked by" : "all members have",
                       asked->secret_next)});
+    if (asked->metadata_isolated[0] == '1')
+        add_alarm(note, name,
+            "it reaches no other member, and uses its stored users, bucket properties and settings, "
+            "which may be outdated.");
     if (strstr(asked->error, "TLS: ") != NULL)
         add_alarm(note, name, asked->error);
 }

@@ -72,6 +72,7 @@ gr_core_sources = files(
     'health.c',
     'lifetime.c',
     'load.c',
+    'members/catalog.c',
     'members/detector.c',
     'members/facts.c',
     'members/gossip.c',

@@ -15,6 +15,7 @@ gr_redis_sources = files(
     'admin/redis_time.c',
     'admin/selector.c',
     'admin/user.c',
+    'admin/user_cells.c',
     'cluster/slots.c',
     'cluster/topology.c',
     'data/redis_backup.c',

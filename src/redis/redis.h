@@ -159,17 +159,16 @@ struct gr_redis_guard {
     // `id` and `address` identify the connection.
     bool (*hash)(void *host, uint64_t id, const char *address,
         const struct gr_redis_password *password, struct gr_digest *ret_hash);
-    bool (*has_room)(void *host, struct gr_bytes name);
-    // These users are so from now on (gr_user_encode).
-    bool (*keep)(
-        void *host, const struct gr_bytes *name, uint32_t count, struct gr_bytes value, char *why);
+    // Applies and saves changes of users or of bucket properties. It sets their `time_ms` and `actor`.
+    bool (*keep)(void *host, const struct gr_registry_type *type,
+        const struct gr_registry_change *change, uint32_t count, char *why);
+    // The replies of that connection wait until the members have confirmed this node's changes of the
+    // cluster metadata.
+    void (*confirm)(void *host, uint64_t id);
     void (*record)(void *host, const struct gr_audit_event *event);
     // Writes the reply. `number`: of events or log lines; of milliseconds that a token lasts.
     bool (*ask)(
         void *host, enum gr_guard_ask what, int64_t number, const struct gr_resp *resp, char *why);
-    // Likewise for the properties of a bucket (gr_bucket_encode).
-    bool (*has_bucket_room)(void *host, struct gr_bytes name);
-    bool (*keep_bucket)(void *host, struct gr_bytes name, struct gr_bytes value, char *why);
 };
 
 enum gr_strict_ask { GR_STRICT_CLOSE, GR_STRICT_TURN_OFF, GR_STRICT_ACCEPT_LOSS };

@@ -460,6 +460,11 @@ void gr_redis_forget_denials(struct gr_redis_shared *shared);
 bool gr_redis_is_password(struct gr_bytes rule);
 // The subcommand has at most one argument. False: failed.
 bool gr_redis_acl_has_one(struct gr_redis_command *cmd);
+// The reply waits until the members have confirmed what the command has changed in the cluster metadata.
+static inline void gr_redis_confirm(struct gr_redis *session)
+{
+    session->host.guard->confirm(session->host.host, gr_redis_id(session));
+}
 // The command goes on record, with `more` behind it.
 void gr_redis_audit(struct gr_redis *session, const struct gr_redis_command *cmd, const char *event,
     const char *more);

@@ -51,6 +51,7 @@
 #include "shell/config/config.h"
 #include "shell/config/datadir.h"
 #include "shell/lua/script.h"
+#include "shell/membership/spread.h"
 #include "shell/os/io_threads.h"
 #include "shell/os/listen.h"
 #include "shell/os/machine.h"
@@ -723,6 +724,8 @@ struct gr_server {
     struct gr_space space;
     struct gr_links links;
     struct gr_talks talks;
+    struct gr_spread spread;
+    uint64_t metadata_actor; // of this process's changes of catalogs
     struct gr_roster roster;
     struct gr_called called;
     struct gr_strictness strict;

@@ -1,6 +1,7 @@
 # The only room with sockets, threads, clocks and certificates.
 gr_shell_sources = files(
     'clients/client.c',
+    'clients/confirmation.c',
     'clients/demo_socket.c',
     'clients/face.c',
     'clients/http_port.c',
@@ -35,6 +36,7 @@ gr_shell_sources = files(
     'membership/removal.c',
     'membership/replication.c',
     'membership/roster.c',
+    'membership/spread.c',
     'membership/staged.c',
     'membership/strictness.c',
     'membership/switch.c',

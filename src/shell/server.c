@@ -139,8 +139,15 @@ static bool is_known(const struct gr_server *server, bool at_first)
     return enough || (gr_node_is_founded(server->node) && !is_young(server));
 }
 
+static void catch_up(struct gr_server *server)
+{
+    if (!server->spread.is_caught_up)
+        gr_spread_catch_up(server, gr_links_are_pending(server));
+}
+
 void gr_server_look(struct gr_server *server)
 {
+    catch_up(server);
     const struct gr_ring *ring = &server->roster.ring;
     int quorum = GR_MAX(quorum_of(server, GR_AGREED_R), quorum_of(server, GR_AGREED_W));
     bool knows_time = server->node != NULL && gr_talks_know_time(server);
@@ -161,7 +168,8 @@ void gr_server_look(struct gr_server *server)
     // A running member without a link would miss this node's claims and published messages.
     bool enough = gr_links_missing(server) <= ring->n - quorum && !gr_links_are_pending(server);
     bool at_first = uv_now(&server->loop) - server->learning_ms < GRACE_MS;
-    if ((!enough && gr_links_are_awaited(server)) || !is_known(server, at_first) || !knows_time)
+    if ((!enough && gr_links_are_awaited(server)) || !is_known(server, at_first) || !knows_time ||
+        !server->spread.is_caught_up)
         return;
     server->serving = true;
     gr_server_coordinate(server);
@@ -185,7 +193,8 @@ static void on_grace(uv_timer_t *timer)
             "waiting for the initial members: no node is known to hold data yet, and a new "
             "cluster serves requests only after all its members have started");
     }
-    if (gr_links_are_awaited(server) || is_young(server) || !gr_talks_know_time(server))
+    if (gr_links_are_awaited(server) || is_young(server) || !gr_talks_know_time(server) ||
+        !server->spread.is_caught_up)
         uv_timer_start(&server->grace, on_grace, GRACE_MS, 0);
 }
 
@@ -510,6 +519,7 @@ static void on_second(uv_timer_t *timer)
     if (now - last > ASLEEP_MS)
         return;
     gr_links_look(server);
+    catch_up(server);
     gr_broadcast_look(server);
     gr_clients_look(server);
     gr_switch_look(server);

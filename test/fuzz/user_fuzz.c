@@ -1,7 +1,8 @@
 // Fuzzes users: arbitrary bytes as a user's metadata entry, and arbitrary lines as ACL rules.
 //
 // The stored form of a user must grant exactly the permissions of the original. The bytes are also read as the
-// metadata entry of a pattern of strict keys.
+// metadata entry of a pattern of strict keys, and as a catalog of users and of bucket properties.
+#include "api/bucket.h"
 #include "api/pattern.h"
 #include "redis/redis_inside.h"
 #include "test/hooks.h"
@@ -33,8 +34,36 @@ static void assert_kept(const struct gr_user *user)
     gr_writer_deinit(&value);
 }
 
+// Whatever the cells are, the entries can be read and changed.
+static void use_catalog(const struct gr_registry_type *type, struct gr_bytes bytes)
+{
+    struct gr_facts facts = {};
+    struct gr_users users = {};
+    struct gr_buckets buckets = {};
+    struct gr_arena arena = {};
+    uint64_t id = gr_user_id(gr_bytes_text("ann"));
+    uint32_t shard = gr_registry_shard(id);
+    struct gr_fact fact =
+        gr_fact_make(GR_FACT_CATALOG, (uint64_t)type->kind * GR_REGISTRY_SHARDS + shard, 1, bytes);
+    if (gr_facts_take(&facts, &fact, false)) {
+        gr_assert(!gr_facts_take(&facts, &fact, false));
+        gr_users_reload(&users, &facts, shard);
+        gr_buckets_reload(&buckets, &facts, shard);
+        struct gr_registry_facts made = gr_registry_change(
+            type, &facts, &(struct gr_registry_change){.id = id, .actor = 1}, &arena);
+        if (made.count > 0)
+            (void)gr_facts_take(&facts, &made.fact[0], false);
+    }
+    gr_arena_deinit(&arena);
+    gr_buckets_deinit(&buckets);
+    gr_users_deinit(&users);
+    gr_facts_deinit(&facts);
+}
+
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
+    use_catalog(&gr_user_registry, gr_bytes(data, size));
+    use_catalog(&gr_bucket_registry, gr_bytes(data, size));
     struct gr_fact fact = gr_fact_make(GR_FACT_PATTERN, 0, 1, gr_bytes(data, size));
     (void)gr_pattern_decode(&fact, &(struct gr_pattern){0});
     struct gr_user user;

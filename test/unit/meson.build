@@ -80,6 +80,7 @@ unit_tests = [
     ['machine', gr_shell_dep],
     ['io_threads', gr_shell_dep],
     ['cluster', gr_shell_dep],
+    ['registry', gr_redis_dep],
     ['security', gr_shell_dep],
     ['datadir', gr_shell_dep],
     ['reclaim', gr_shell_dep],

@@ -64,7 +64,7 @@ static void test_join_takes_only_users_and_the_ca(void **state)
         gr_write_block(&answer, gr_bytes_text("value"));
         gr_write_u8(&answer, 0);
         assert_int_equal(gr_join_read_answer(gr_writer_bytes(&answer), &key, &file, &facts, reason),
-            kind == GR_FACT_USER || kind == GR_FACT_AUTHORITY);
+            kind == GR_FACT_USER || kind == GR_FACT_AUTHORITY || kind == GR_FACT_CATALOG);
         gr_facts_deinit(&facts);
         gr_writer_deinit(&answer);
     }

@@ -44,7 +44,10 @@ static struct gr_talk draw(struct gr_random *random, enum gr_talk_type type, str
     }
     if (type == GR_TALK_HEADS)
         talk.mask = gr_random_next(random);
-    if (type == GR_TALK_HEADS || type == GR_TALK_FACTS)
+    if (type == GR_TALK_PUSH || type == GR_TALK_PUSHED)
+        talk.push = (struct gr_talk_push){gr_random_next(random), gr_random_next(random),
+            type == GR_TALK_PUSHED && gr_random_chance(random, 500)};
+    if (type == GR_TALK_HEADS || type == GR_TALK_FACTS || type == GR_TALK_PUSH)
         draw_facts(random, facts, &talk.fact_count);
     if (type == GR_TALK_FACTS)
         draw_facts(random, wants, &talk.want_count);
@@ -106,6 +109,9 @@ static void test_round_trip(void **state)
                     gr_bytes_equal(heard.script.source, said.script.source));
         assert_true(heard.report.kind == said.report.kind &&
                     gr_bytes_equal(heard.report.bytes, said.report.bytes));
+        assert_true(heard.push.origin == said.push.origin &&
+                    heard.push.target == said.push.target &&
+                    heard.push.is_applied == said.push.is_applied);
         assert_int_equal(heard.bucket_count, said.bucket_count);
         if (heard.bucket_count > 0)
             assert_memory_equal(heard.bucket_list, buckets, sizeof buckets);

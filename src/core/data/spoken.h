@@ -8,7 +8,9 @@
 
 enum { GR_SPOKEN_OLDEST = 8, GR_SPOKEN_NEWEST = 9 };
 
-// The metadata entry which records that the operator has set N (shell/membership/replication.c).
-enum { GR_SPOKEN_CHOSEN_N = GR_SPOKEN_NEWEST };
+enum {
+    GR_SPOKEN_CHOSEN_N = 9, // the metadata entry which records that the operator has set N
+    GR_SPOKEN_METADATA = 9, // catalogs, and the confirmation of changes
+};
 
 #endif

@@ -12,6 +12,7 @@
 
 #include "base/bytes.h"
 #include "base/hash.h"
+#include "core/members/catalog.h"
 
 static uint64_t hash_of(enum gr_fact_kind kind, uint64_t key)
 {
@@ -50,6 +51,18 @@ int gr_fact_compare(const struct gr_fact *a, const struct gr_fact *b)
     return a->hash < b->hash ? -1 : a->hash > b->hash;
 }
 
+size_t gr_fact_bytes_max(enum gr_fact_kind kind)
+{
+    return kind == GR_FACT_CATALOG ? (size_t)GR_CATALOG_BYTES_MAX : (size_t)GR_FACT_BYTES_MAX;
+}
+
+bool gr_fact_may_add(const struct gr_fact *a, const struct gr_fact *b)
+{
+    if (a->kind == GR_FACT_CATALOG && a->version > 0 && b->version > 0)
+        return a->hash != b->hash;
+    return gr_fact_compare(a, b) > 0;
+}
+
 struct gr_fact gr_known_fact(const struct gr_known *known)
 {
     gr_assert(known->kind > 0 && known->version > 0);
@@ -81,19 +94,15 @@ static struct gr_known *add(struct gr_facts *facts, const struct gr_fact *fact)
     return known;
 }
 
-bool gr_facts_take(struct gr_facts *facts, const struct gr_fact *fact, bool fresh)
+static bool store(struct gr_facts *facts, const struct gr_fact *fact, bool fresh)
 {
-    gr_assert(fact->kind > 0);
-    gr_assert((int)fact->kind <= GR_FACT_KIND_MAX);
-    gr_assert(fact->version > 0);
-    gr_assert(fact->version <= GR_FACT_VERSION_MAX);
     struct gr_known *known = find(facts, fact->kind, fact->key);
     struct gr_fact before = {.kind = fact->kind, .key = fact->key};
     if (known != NULL)
         before = gr_known_fact(known);
-    if (gr_fact_compare(fact, &before) <= 0)
+    if (!gr_fact_may_add(fact, &before))
         return false;
-    if (fact->value.size > GR_FACT_BYTES_MAX ||
+    if (fact->value.size > gr_fact_bytes_max(fact->kind) ||
         (known == NULL && facts->map.count >= GR_FACTS_MAX)) {
         facts->refused++;
         return false;
@@ -125,6 +134,38 @@ bool gr_facts_take(struct gr_facts *facts, const struct gr_fact *fact, bool fres
         known->is_fresh = true;
     }
     return true;
+}
+
+// A value that is not a catalog is ignored.
+static bool merge(struct gr_facts *facts, const struct gr_fact *fact, bool fresh)
+{
+    const struct gr_known *known = find(facts, fact->kind, fact->key);
+    struct gr_arena arena = {};
+    struct gr_catalog own = {}, other;
+    struct gr_writer value;
+    gr_writer_init(&value, 2 * (size_t)GR_CATALOG_BYTES_MAX);
+    if (known != NULL)
+        gr_assert(gr_catalog_decode(gr_bytes(known->value, known->size), &arena, &own));
+    bool is_taken = gr_catalog_decode(fact->value, &arena, &other);
+    if (is_taken) {
+        struct gr_catalog both = gr_catalog_merge(&arena, &own, &other);
+        gr_catalog_encode(&value, &both);
+        gr_assert(!value.bad);
+        struct gr_fact merged = gr_fact_make(fact->kind, fact->key, 1, gr_writer_bytes(&value));
+        is_taken = store(facts, &merged, fresh);
+    }
+    gr_writer_deinit(&value);
+    gr_arena_deinit(&arena);
+    return is_taken;
+}
+
+bool gr_facts_take(struct gr_facts *facts, const struct gr_fact *fact, bool fresh)
+{
+    gr_assert(fact->kind > 0);
+    gr_assert((int)fact->kind <= GR_FACT_KIND_MAX);
+    gr_assert(fact->version > 0);
+    gr_assert(fact->version <= GR_FACT_VERSION_MAX);
+    return fact->kind == GR_FACT_CATALOG ? merge(facts, fact, fresh) : store(facts, fact, fresh);
 }
 
 const struct gr_known *gr_facts_find(

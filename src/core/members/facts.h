@@ -4,6 +4,7 @@
 // A fact is a value under a kind and a key, with a version; the highest version wins, wherever it
 // was heard first and in whatever order. Who may write one, and what its bytes mean, is the
 // business of its kind. There is no taking back: what is over is said by a later version.
+// Catalogs are the exception: two values are merged (catalog.h), and the version is always 1.
 //
 // A kind that this program does not know is one of a later program: its facts are kept and passed
 // on like all others, in the file too, and mean nothing here. Otherwise what is set at a node that
@@ -32,6 +33,7 @@ enum gr_fact_kind {
     GR_FACT_AUTHORITY, // key 0. The cluster's own CA (shell/security/authority.h)
     GR_FACT_BUCKET,    // key: hash of a name. The bucket's properties (api/bucket.h)
     GR_FACT_PATTERN,   // key: hash of a bucket and a glob. Which keys are strict (api/pattern.h)
+    GR_FACT_CATALOG,   // key: a type and a shard. Users or bucket properties (api/registry.h)
     GR_FACT_KINDS      // those from here on are of later programs
 };
 enum { GR_FACT_KIND_MAX = 255 };
@@ -86,6 +88,10 @@ struct gr_fact gr_fact_make(
 // <0, 0, >0: of one kind and key, by version; two values of one version by hash, so that all end
 // with the same one.
 int gr_fact_compare(const struct gr_fact *a, const struct gr_fact *b);
+// The largest value of that kind.
+size_t gr_fact_bytes_max(enum gr_fact_kind kind);
+// Taking `a` may change a node that knows `b`. Both have one kind and key, and may be heads.
+bool gr_fact_may_add(const struct gr_fact *a, const struct gr_fact *b);
 // True: it was not known, or is later than what was; it is copied, and with `fresh` to be passed
 // on. False: it is not, or there is no room for it.
 bool gr_facts_take(struct gr_facts *facts, const struct gr_fact *fact, bool fresh);

@@ -119,7 +119,7 @@ static void on_heads(struct gr_members *members, uint16_t from, const struct gr_
     size_t bytes = 0;
     for (uint32_t i = 0; i < count && facts.fact_count < BATCH_MAX && bytes < BATCH_BYTES; i++) {
         const struct gr_fact *there = head_of(message, &here[i]);
-        if (there != NULL && gr_fact_compare(&here[i], there) <= 0)
+        if (there != NULL && !gr_fact_may_add(&here[i], there))
             continue;
         bytes += here[i].value.size;
         later[facts.fact_count++] = here[i];
@@ -130,7 +130,7 @@ static void on_heads(struct gr_members *members, uint16_t from, const struct gr_
         struct gr_fact mine = {.kind = there->kind, .key = there->key};
         if (known != NULL)
             mine = gr_known_fact(known);
-        if (gr_fact_compare(&mine, there) < 0)
+        if (gr_fact_may_add(there, &mine))
             wanted[facts.want_count++] = *there;
     }
     if (facts.fact_count > 0 || facts.want_count > 0)

@@ -31,6 +31,8 @@ enum gr_talk_type {
     GR_TALK_SCRIPT_REPLY, // answers either: script, whose name is empty after a flush
     GR_TALK_REPORT_GET, // asks for a status report: report.kind, and in report.bytes the user and any arguments
     GR_TALK_REPORT, // answers it: report.kind, and in report.bytes the reply in RESP3
+    GR_TALK_PUSH,   // apply and save these facts, or pass them on: push, fact list
+    GR_TALK_PUSHED, // answers it: push
     GR_TALK_COUNT
 };
 
@@ -43,6 +45,11 @@ struct gr_talk_script {
 struct gr_talk_report {
     uint8_t kind; // enum gr_report of api/commands.h
     struct gr_bytes bytes;
+};
+
+struct gr_talk_push {
+    uint64_t origin, target; // member ids
+    bool is_applied;         // PUSHED. False: the sender cannot reach the target.
 };
 
 // What members say to each other. Taken twice it says what it said once; borrowed for the call that
@@ -58,6 +65,7 @@ struct gr_talk {
     struct gr_time_told told;
     struct gr_talk_script script;
     struct gr_talk_report report;
+    struct gr_talk_push push;
 };
 
 enum { GR_RELAYS_MAX = 64 };

@@ -130,12 +130,13 @@ GR_REDIS_PREPARE(acl_setuser)
 
 // The change is on record first: whoever makes it may be gone afterwards.
 static void keep(struct gr_redis *session, struct gr_redis_command *cmd,
-    const struct gr_bytes *name, uint32_t count, struct gr_bytes value)
+    const struct gr_registry_change *change, uint32_t count)
 {
     char why[GR_GUARD_WHY_BYTES];
     gr_redis_audit(session, cmd, "users", "");
-    if (!session->host.guard->keep(session->host.host, name, count, value, why))
+    if (!session->host.guard->keep(session->host.host, &gr_user_registry, change, count, why))
         gr_redis_fail_foreign(cmd, gr_bytes_text(why));
+    gr_redis_confirm(session);
 }
 
 GR_REDIS_RUN(acl_setuser)
@@ -155,13 +156,16 @@ GR_REDIS_RUN(acl_setuser)
         if (value.bad)
             gr_redis_fail(
                 cmd, "ERR the user's rules exceed the limit of %d KiB", GR_USER_BYTES_MAX >> 10);
-        else if (!session->host.guard->has_room(session->host.host, user.name))
+        else if (before == NULL && session->host.shared->users.count >= GR_USERS_MAX)
             gr_redis_fail(cmd,
-                "ERR the cluster has reached the limit of %d usernames, including deleted users; "
-                "reuse one of these names",
+                "ERR the cluster has reached the limit of %d users; delete one first",
                 GR_USERS_MAX);
         else
-            keep(session, cmd, &user.name, 1, gr_writer_bytes(&value));
+            keep(session, cmd,
+                &(struct gr_registry_change){.id = gr_user_id(user.name),
+                    .value = gr_writer_bytes(&value),
+                    .stated = user.revoked},
+                1);
         if (!cmd->failed)
             gr_redis_run_ok(session, cmd);
     }
@@ -173,15 +177,18 @@ GR_REDIS_RUN(acl_deluser)
 {
     const struct gr_users *users = &session->host.shared->users;
     uint32_t before = users->count;
-    bool any = false;
+    struct gr_registry_change *deletion =
+        gr_arena_array(&cmd->arena, struct gr_registry_change, cmd->arg_count);
+    uint32_t count = 0;
     for (uint32_t i = 2; i < cmd->arg_count && !cmd->failed; i++) {
         const struct gr_user *user = find(session, cmd->arg[i]);
         if (user == gr_users_default(users))
             gr_redis_fail(cmd, "ERR The 'default' user cannot be removed");
-        any |= user != NULL;
+        if (user != NULL)
+            deletion[count++] = (struct gr_registry_change){.id = gr_user_id(user->name)};
     }
-    if (any && !cmd->failed)
-        keep(session, cmd, cmd->arg + 2, cmd->arg_count - 2, gr_bytes(NULL, 0));
+    if (count > 0 && !cmd->failed)
+        keep(session, cmd, deletion, count);
     struct gr_resp resp = gr_redis_reply(session, cmd);
     if (!cmd->failed)
         gr_resp_integer(&resp, before - users->count);

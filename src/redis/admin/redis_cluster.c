@@ -296,6 +296,7 @@ static void ask(
     }
     gr_redis_audit(session, cmd,
         what->what == GR_STAGE_SET || what->what == GR_STAGE_N ? "settings" : "members", more);
+    gr_redis_confirm(session);
     gr_redis_run_ok(session, cmd);
 }
 

@@ -87,4 +87,5 @@ GR_REDIS_RUN(gr_tls)
     else
         ask(session, cmd, gr_redis_is(cmd->arg[1], "rotate") ? GR_GUARD_ROTATE : GR_GUARD_RETIRE, 0,
             "tls");
+    gr_redis_confirm(session);
 }

@@ -37,8 +37,27 @@ void gr_user_deinit(struct gr_user *user)
     gr_arena_deinit(&user->arena);
 }
 
-const char *gr_user_apply(struct gr_user *user, struct gr_bytes rule)
+// Judged by the words, because a concurrent change may have granted what this user lacks.
+static uint8_t revoked_by(const struct gr_user *user, struct gr_bytes rule)
 {
+    static const struct {
+        const char *word;
+        enum gr_revoked revoked;
+    } words[] = {{"off", GR_REVOKED_ON}, {"resetpass", GR_REVOKED_NOPASS},
+        {"resetkeys", GR_REVOKED_KEYS}, {"resetchannels", GR_REVOKED_CHANNELS},
+        {"nocommands", GR_REVOKED_COMMANDS}, {"clearselectors", GR_REVOKED_SELECTORS},
+        {"reset", GR_REVOKED_ALL}};
+    for (size_t i = 0; i < GR_COUNT(words); i++)
+        if (gr_redis_is(rule, words[i].word))
+            return words[i].revoked;
+    if (gr_text_begins(rule, "bucket:") && user->selector[0].buckets.count == 0)
+        return GR_REVOKED_BUCKETS;
+    return gr_text_begins(rule, "-") ? GR_REVOKED_COMMANDS : 0;
+}
+
+static const char *apply(struct gr_user *user, struct gr_bytes rule, bool is_stored)
+{
+    user->revoked |= revoked_by(user, rule);
     if (gr_redis_is(rule, "on") || gr_redis_is(rule, "off")) {
         user->on = gr_redis_is(rule, "on");
     } else if (gr_redis_is(rule, "nopass") || gr_redis_is(rule, "resetpass")) {
@@ -54,6 +73,7 @@ const char *gr_user_apply(struct gr_user *user, struct gr_bytes rule)
         *user = (struct gr_user){.arena = user->arena,
             .name = user->name,
             .born = user->born,
+            .revoked = user->revoked,
             .sanitize = GR_SANITIZE,
             .selector_count = 1};
     } else if (rule.size >= 2 && rule.data[0] == '(' && rule.data[rule.size - 1] == ')') {
@@ -62,11 +82,21 @@ const char *gr_user_apply(struct gr_user *user, struct gr_bytes rule)
         struct gr_selector *selector = &user->selector[user->selector_count++];
         *selector = (struct gr_selector){0};
         return gr_selector_read(
-            selector, &user->arena, gr_bytes(rule.data + 1, rule.size - 2), false);
+            selector, &user->arena, gr_bytes(rule.data + 1, rule.size - 2), is_stored);
     } else {
-        return gr_selector_apply(&user->selector[0], &user->arena, rule, false);
+        return gr_selector_apply(&user->selector[0], &user->arena, rule, is_stored);
     }
     return NULL;
+}
+
+const char *gr_user_apply(struct gr_user *user, struct gr_bytes rule)
+{
+    return apply(user, rule, false);
+}
+
+const char *gr_user_apply_stored(struct gr_user *user, struct gr_bytes rule)
+{
+    return apply(user, rule, true);
 }
 
 // ---- passwords -------------------------------------------------------------------------------
@@ -95,6 +125,7 @@ bool gr_user_has_password(const struct gr_user *user, const struct gr_digest *ha
 const char *gr_user_set_password(struct gr_user *user, const struct gr_digest *hash, bool wanted)
 {
     uint8_t at = find_password(user, hash);
+    user->revoked |= GR_REVOKED_NOPASS;
     if (wanted) {
         if (at == GR_USER_PASSWORDS_MAX)
             return "Too many passwords";
@@ -175,6 +206,16 @@ bool gr_user_decode(struct gr_bytes value, struct gr_user *ret)
     return good;
 }
 
+bool gr_user_decode_entry(uint64_t id, struct gr_bytes value, struct gr_user *ret)
+{
+    if (gr_user_decode(value, ret))
+        return true;
+    if (id != gr_user_id(unchanged.name))
+        return false;
+    gr_user_init(ret, unchanged.name, 0); // user-2
+    return true;
+}
+
 // ---- all of them -----------------------------------------------------------------------------
 
 // Where it is, or belongs.
@@ -204,32 +245,47 @@ const struct gr_user *gr_users_default(const struct gr_users *users)
     return gr_users_find(users, unchanged.name);
 }
 
-void gr_users_take(struct gr_users *users, uint64_t id, struct gr_bytes value)
+// Removes the users whose ids have these bits.
+static void remove_users(struct gr_users *users, uint64_t bits, uint64_t mask)
 {
-    struct gr_user user;
-    users->version++;
+    uint32_t kept = 0;
     for (uint32_t at = 0; at < users->count; at++)
-        if (gr_user_id(users->sorted[at].name) == id) {
+        if ((gr_user_id(users->sorted[at].name) & mask) == bits)
             gr_user_deinit(&users->sorted[at]);
-            memmove(
-                users->sorted + at, users->sorted + at + 1, (--users->count - at) * sizeof user);
-        }
-    if (!gr_user_decode(value, &user)) { // user-2
-        if (id != gr_user_id(unchanged.name))
-            return;
-        gr_user_init(&user, unchanged.name, 0);
-    }
+        else if (kept++ != at)
+            users->sorted[kept - 1] = users->sorted[at];
+    users->count = kept;
+    users->version++;
+}
+
+static void insert(void *table, uint64_t id, struct gr_bytes value)
+{
+    struct gr_users *users = table;
+    struct gr_user user;
+    if (!gr_user_decode_entry(id, value, &user))
+        return;
     uint32_t at = place_of(users, user.name);
     users->sorted = gr_hook_memory(users->sorted, (users->count + 1) * sizeof user);
     memmove(users->sorted + at + 1, users->sorted + at, (users->count++ - at) * sizeof user);
     users->sorted[at] = user;
 }
 
+void gr_users_take(struct gr_users *users, uint64_t id, struct gr_bytes value)
+{
+    remove_users(users, id, UINT64_MAX);
+    insert(users, id, value);
+}
+
+void gr_users_reload(struct gr_users *users, const struct gr_facts *facts, uint32_t shard)
+{
+    remove_users(users, shard, GR_REGISTRY_SHARDS - 1);
+    gr_registry_visit(&gr_user_registry, facts, shard, insert, users);
+}
+
 void gr_users_load(struct gr_users *users, const struct gr_facts *facts)
 {
-    for (const struct gr_known *user = NULL;
-        (user = gr_facts_next(facts, GR_FACT_USER, user)) != NULL;)
-        gr_users_take(users, user->key, gr_bytes(user->value, user->size));
+    for (uint32_t shard = 0; shard < GR_REGISTRY_SHARDS; shard++)
+        gr_users_reload(users, facts, shard);
 }
 
 void gr_users_deinit(struct gr_users *users)

@@ -2,13 +2,13 @@
 #ifndef GR_WIRE_USER_H
 #define GR_WIRE_USER_H
 
+#include "api/registry.h"
 #include "base/arena.h"
 #include "base/bytes.h"
 #include "base/list.h"
-#include "core/members/facts.h"
 
 enum {
-    GR_USERS_MAX = 2000, // names that a cluster has ever had
+    GR_USERS_MAX = 2000,
     GR_USER_NAME_BYTES_MAX = 255,
     GR_USER_BYTES_MAX = 16 << 10, // encoded
     GR_USER_PASSWORDS_MAX = 16,
@@ -31,12 +31,25 @@ struct gr_selector {
     struct gr_list buckets; // patterns; none: every bucket
 };
 
+// The parts of a user in which rules have taken something away.
+enum gr_revoked {
+    GR_REVOKED_ON = 1 << 0,
+    GR_REVOKED_NOPASS = 1 << 1,
+    GR_REVOKED_KEYS = 1 << 2,
+    GR_REVOKED_BUCKETS = 1 << 3,
+    GR_REVOKED_CHANNELS = 1 << 4,
+    GR_REVOKED_COMMANDS = 1 << 5,
+    GR_REVOKED_SELECTORS = 1 << 6,
+    GR_REVOKED_ALL = (1 << 7) - 1,
+};
+
 struct gr_user {
     struct gr_arena arena; // has the name and the rules
     struct gr_bytes name;
     uint64_t born; // tells it from a deleted one of that name
     bool on, nopass;
-    bool unlimited;           // nothing needs to be looked at
+    uint8_t revoked; // enum gr_revoked, by gr_user_apply and gr_user_set_password; not encoded
+    bool unlimited;  // nothing needs to be looked at
     bool lacks_only_channels; // likewise, except for the commands of publish/subscribe
     enum { GR_SANITIZE_UNSAID, GR_SANITIZE, GR_SANITIZE_SKIP } sanitize; // only shown
     uint8_t password_count, selector_count;           // the first selector is always there
@@ -82,16 +95,21 @@ void gr_user_init(struct gr_user *user, struct gr_bytes name, uint64_t born);
 void gr_user_deinit(struct gr_user *user);
 // Any rule of ACL SETUSER but those with a password, and these. NULL, or why not.
 const char *gr_user_apply(struct gr_user *user, struct gr_bytes rule);
+// Likewise for a rule that was stored. It may name a command of a later release.
+const char *gr_user_apply_stored(struct gr_user *user, struct gr_bytes rule);
 const char *gr_user_set_password(struct gr_user *user, const struct gr_digest *hash, bool wanted);
 bool gr_user_has_password(const struct gr_user *user, const struct gr_digest *hash);
 // user-1. `user` may be NULL, and `hash`, for no password.
 bool gr_user_admits(const struct gr_user *user, const struct gr_digest *hash, bool far);
 
-// As the value of GR_FACT_USER, whose key is gr_user_id. That of a deleted one is empty.
+// As an entry of the cluster metadata. `stated` of a change is enum gr_revoked.
+extern const struct gr_registry_type gr_user_registry;
 uint64_t gr_user_id(struct gr_bytes name);
 void gr_user_encode(struct gr_writer *out, const struct gr_user *user);
 // False: there is nothing to free.
 bool gr_user_decode(struct gr_bytes value, struct gr_user *ret);
+// Likewise, with user-2.
+bool gr_user_decode_entry(uint64_t id, struct gr_bytes value, struct gr_user *ret);
 
 // All users. Zeroed, there is only `default`, who needs no password and may do everything.
 struct gr_users {
@@ -101,6 +119,7 @@ struct gr_users {
 };
 // What was found before is not valid afterwards.
 void gr_users_take(struct gr_users *users, uint64_t id, struct gr_bytes value);
+void gr_users_reload(struct gr_users *users, const struct gr_facts *facts, uint32_t shard);
 void gr_users_load(struct gr_users *users, const struct gr_facts *facts); // takes all
 void gr_users_deinit(struct gr_users *users);
 // NULL: there is none. There is always a `default`.

@@ -157,19 +157,30 @@ GR_REDIS_RUN(gr_bucket_get)
 }
 
 // False: failed.
-static bool keep(
-    struct gr_redis *session, struct gr_redis_command *cmd, const struct gr_props *props)
+static bool keep(struct gr_redis *session, struct gr_redis_command *cmd,
+    const struct gr_props *props, uint32_t stated)
 {
+    const struct gr_buckets *buckets = &session->host.shared->buckets;
+    if (props->set != 0 && gr_buckets_find(buckets, cmd->arg[2])->set == 0 &&
+        buckets->by_id.count >= GR_BUCKETS_MAX) {
+        gr_redis_fail(cmd,
+            "ERR the cluster has reached the limit of %d buckets with properties; reset or drop "
+            "one first",
+            GR_BUCKETS_MAX);
+        return false;
+    }
     char why[GR_GUARD_WHY_BYTES];
     struct gr_writer value;
     gr_writer_init(&value, GR_BUCKET_FACT_BYTES);
     gr_bucket_encode(&value, cmd->arg[2], props);
     gr_assert(!value.bad);
-    if (!session->host.guard->keep_bucket(
-            session->host.host, cmd->arg[2], gr_writer_bytes(&value), why))
+    struct gr_registry_change change = {
+        .id = gr_bucket_id(cmd->arg[2]), .value = gr_writer_bytes(&value), .stated = stated};
+    if (!session->host.guard->keep(session->host.host, &gr_bucket_registry, &change, 1, why))
         gr_redis_fail_foreign(cmd, gr_bytes_text(why));
     if (!cmd->failed || cmd->prefix != GR_PREFIX_ERR)
         gr_redis_audit(session, cmd, "buckets", "");
+    gr_redis_confirm(session);
     gr_writer_deinit(&value);
     return !cmd->failed;
 }
@@ -206,22 +217,25 @@ GR_REDIS_RUN(gr_bucket_set)
     if (cmd->failed || !read_name(cmd))
         return;
     struct gr_props props = *gr_buckets_find(&session->host.shared->buckets, cmd->arg[2]);
-    for (uint32_t i = 3; i < cmd->arg_count && !cmd->failed; i += 2)
+    uint32_t stated = 0;
+    for (uint32_t i = 3; i < cmd->arg_count && !cmd->failed; i += 2) {
         read_prop(session, cmd, &props, cmd->arg[i], cmd->arg[i + 1]);
+        stated |= 1U << gr_prop_find(cmd->arg[i]);
+    }
     if (!cmd->failed && gr_props_get(&props, GR_PROP_ALLOW_MULT, false) &&
         gr_props_get(&props, GR_PROP_LAST_WRITE_WINS, false))
         gr_redis_fail(cmd, "ERR allow_mult and last_write_wins cannot both be true: "
                            "last-write-wins keeps no siblings");
     if (!cmd->failed)
         gr_redis_strict_check(session, cmd);
-    if (!cmd->failed && keep(session, cmd, &props))
+    if (!cmd->failed && keep(session, cmd, &props, stated))
         gr_redis_strict_change(session, cmd);
 }
 
 GR_REDIS_RUN(gr_bucket_reset)
 {
     if (read_name(cmd) && (gr_buckets_find(&session->host.shared->buckets, cmd->arg[2])->set == 0 ||
-                              keep(session, cmd, &(struct gr_props){0})))
+                              keep(session, cmd, &(struct gr_props){0}, 0)))
         gr_redis_run_ok(session, cmd);
 }
 
@@ -239,6 +253,6 @@ GR_REDIS_TAKE(gr_bucket_drop)
 {
     (void)index;
     (void)result;
-    if (keep(session, cmd, &(struct gr_props){0}))
+    if (keep(session, cmd, &(struct gr_props){0}, 0))
         gr_redis_run_ok(session, cmd);
 }

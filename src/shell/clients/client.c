@@ -457,6 +457,7 @@ void gr_clients_init(struct gr_server *server)
     struct gr_clients *clients = &server->clients;
     server->guard_clients = (struct gr_guard_clients){
         .is_open = is_open, .hashed = on_hashed, .users_changed = on_users_changed};
+    gr_confirmation_init(server);
     gr_scripts_init(
         &clients->scripts, &(struct gr_scripts_host){server, &server->loop, &server->turn.turns,
                                &server->turn.steps, &clients->reads, others_wait});
@@ -599,6 +600,10 @@ bool gr_clients_flush(struct gr_server *server)
         struct gr_client *client = GR_CONTAINER(at, struct gr_client, in_dirty);
         if (client->stream.closing || client->session == NULL)
             continue;
+        if (client->round != 0) {
+            gr_stream_read(&client->stream, false);
+            continue;
+        }
         gr_list_append(&clients->flushed, at);
         struct gr_writer *out = output_of(client);
         if (client->lost)

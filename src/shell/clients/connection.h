@@ -21,6 +21,7 @@ struct gr_client {
     int handles;
     bool ended;               // the other side will send no more
     bool lost;                // replies cannot be delivered (client-7)
+    uint64_t round;           // of confirmation, for which its replies wait (spread-1)
     size_t held, input;       // as clients->held and clients->input count them
     size_t unsent_last;       // at the last look
     uint64_t unsent_since_ms; // when it last changed
@@ -72,5 +73,7 @@ static inline struct gr_client *find(const struct gr_clients *clients, uint32_t 
     struct gr_map_node *link = gr_map_first(&clients->by_id, id);
     return link == NULL ? NULL : GR_CONTAINER(link, struct gr_client, by_id);
 }
+
+void gr_confirmation_init(struct gr_server *server); // confirmation.c
 
 #endif

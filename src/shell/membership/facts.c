@@ -108,7 +108,7 @@ static bool decode(
     for (uint32_t i = 0; i < count; i++) {
         uint8_t kind = gr_read_u8(in);
         uint64_t key = gr_read_u64(in), version = gr_read_varint(in);
-        struct gr_bytes value = gr_read_block(in, GR_FACT_BYTES_MAX);
+        struct gr_bytes value = gr_read_block(in, gr_fact_bytes_max(kind));
         if (in->bad || !is_kept(kind) || version == 0 || version > GR_FACT_VERSION_MAX)
             return false;
         list[i] = gr_fact_make(kind, key, version, gr_arena_copy(arena, value));

@@ -450,6 +450,7 @@ void gr_roster_learned(struct gr_server *server, const struct gr_fact *fact)
     case GR_FACT_USER:
     case GR_FACT_AUTHORITY:
     case GR_FACT_BUCKET:
+    case GR_FACT_CATALOG:
         gr_guard_learned(server, fact);
         break;
     case GR_FACT_STATUS:

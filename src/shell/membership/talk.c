@@ -164,12 +164,14 @@ void gr_talks_init(struct gr_server *server)
     gr_members_init(&talks->members, &config, &host, gr_machine_now());
     gr_assert(uv_timer_init(&server->loop, &talks->timer) == 0);
     talks->timer.data = server;
+    gr_spread_init(server);
 }
 
 void gr_talks_begin(struct gr_server *server)
 {
     server->talks.members.time.machine = machine_id(server->roster.card.host);
     count_machines(server);
+    gr_spread_begin(server);
     arm(server);
 }
 
@@ -182,6 +184,7 @@ void gr_talks_close(struct gr_server *server)
 {
     uv_close((uv_handle_t *)&server->talks.timer, NULL);
     gr_talk_scripts_close(server);
+    gr_spread_close(server);
 }
 
 void gr_talks_deinit(struct gr_server *server)
@@ -198,6 +201,8 @@ void gr_talks_greet(struct gr_server *server, uint16_t member)
 bool gr_talks_say(struct gr_server *server, const struct gr_fact *fact)
 {
     bool taken = gr_members_say(&server->talks.members, fact);
+    if (taken)
+        gr_spread_changed(server, fact);
     if (gr_server_talks(server))
         arm(server);
     return taken;
@@ -231,6 +236,10 @@ bool gr_talks_take(struct gr_server *server, uint16_t member, struct gr_bytes by
         return err == GR_ERR_FORMAT; // a later program's: it is as if it had been lost
     if (gr_talk_scripts_take(server, member, &talk))
         return true;
+    if (gr_spread_take(server, member, &talk)) {
+        arm(server);
+        return true;
+    }
     if (talk.type == GR_TALK_REPORT_GET || talk.type == GR_TALK_REPORT) {
         talks->on_report(server, member, &talk);
         return true;

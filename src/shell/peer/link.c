@@ -252,6 +252,7 @@ static void attach(struct gr_conn *conn, struct gr_peer_link *peer)
         gr_conn_close(peer->dialled, NULL);
     peer->conn = conn;
     gr_strictness_greet(server, peer->member);
+    gr_spread_greet(server, peer->member);
     peer->secret = other->secret;
     peer->is_absent = false;
     if (!conn->visit || peer->dialled == conn)

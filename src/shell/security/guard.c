@@ -6,14 +6,14 @@
 //   guard-2  A node that is reachable from other hosts does not start without a certificate and a
 //       user with a password, unless `insecure = yes` is set. It first tries to fetch the missing
 //       items from other members.
-//   guard-3  Changes to one user, to one bucket or to the CA are last-write-wins for the whole
-//       entry. Their versions are cluster timestamps.
+//   guard-3  Changes of the CA are last-write-wins. Their versions are cluster timestamps.
 //   guard-4  The previous CA can be retired only while every member is reachable.
 #include <stdio.h>
 #include <unistd.h>
 
 #include "shell/inside.h"
 #include "shell/membership/facts.h"
+#include "shell/membership/switch.h"
 #include "shell/os/file.h"
 #include "shell/os/log_format.h"
 #include "shell/security/authority.h"
@@ -49,6 +49,7 @@ void gr_guard_info(const struct gr_server *server, struct gr_metrics *info)
     info->tls_rotating = server->trust.rotating;
     for (uint8_t i = 0; i < server->cluster.secrets.count; i++)
         info->secret[i] = server->cluster.secrets.secret[i].number;
+    info->metadata_isolated = gr_spread_is_isolated(server);
     info->secret_awaits = gr_secrets_awaited(server);
 }
 
@@ -57,12 +58,15 @@ void gr_guard_info(const struct gr_server *server, struct gr_metrics *info)
 void gr_guard_learned(struct gr_server *server, const struct gr_fact *fact)
 {
     char why[GR_WHY_BYTES];
-    if (fact->kind == GR_FACT_USER) {
-        gr_users_take(&server->clients.shared.users, fact->key, fact->value);
+    struct gr_redis_shared *shared = &server->clients.shared;
+    int of_users = gr_registry_shard_of(&gr_user_registry, fact->kind, fact->key);
+    int of_buckets = gr_registry_shard_of(&gr_bucket_registry, fact->kind, fact->key);
+    if (of_users >= 0) {
+        gr_users_reload(&shared->users, &server->talks.members.facts, (uint32_t)of_users);
         server->guard_clients.users_changed(server);
-    } else if (fact->kind == GR_FACT_BUCKET) {
-        gr_buckets_take(&server->clients.shared.buckets, fact->key, fact->value);
-    } else if (!gr_trust_load(server, why)) {
+    } else if (of_buckets >= 0) {
+        gr_buckets_reload(&shared->buckets, &server->talks.members.facts, (uint32_t)of_buckets);
+    } else if (fact->kind == GR_FACT_AUTHORITY && !gr_trust_load(server, why)) {
         gr_log(GR_LOG_ERROR, "%s", why);
     }
 }
@@ -74,6 +78,10 @@ static void audit_loaded(struct gr_server *server, const struct gr_fact *fact, c
     struct gr_user user;
     if (fact->kind == GR_FACT_AUTHORITY) {
         snprintf(what, sizeof what, "the cluster CA was %s", source);
+    } else if (fact->kind == GR_FACT_CATALOG) {
+        if (gr_registry_shard_of(&gr_user_registry, fact->kind, fact->key) < 0)
+            return;
+        snprintf(what, sizeof what, "changes of users were %s", source);
     } else if (gr_user_decode(fact->value, &user)) {
         snprintf(what, sizeof what, "user %.*s was %s", (int)user.name.size,
             (const char *)user.name.data, source);
@@ -81,8 +89,9 @@ static void audit_loaded(struct gr_server *server, const struct gr_fact *fact, c
     } else {
         snprintf(what, sizeof what, "the deletion of a user was %s", source);
     }
-    gr_audit_change(server, &(struct gr_audit_event){fact->kind == GR_FACT_USER ? "users" : "tls",
-                                gr_bytes_text(""), member, gr_bytes_text(what)});
+    gr_audit_change(
+        server, &(struct gr_audit_event){fact->kind == GR_FACT_AUTHORITY ? "tls" : "users",
+                    gr_bytes_text(""), member, gr_bytes_text(what)});
 }
 
 // What `gramme tls init`, or joining, has left for this node. `member` is the address of the node
@@ -145,6 +154,7 @@ static int refuse(const char *exposed, const char *lack, const char *asked)
 int gr_guard_open(struct gr_server *server, const char *exposed)
 {
     char why[GR_WHY_BYTES], asked[GR_WHY_BYTES] = "", member[GR_CONFIG_TEXT_MAX];
+    server->metadata_actor = gr_random_next(&server->random) | 1;
     server->clients.shared.pepper_id = gr_password_pepper_id(&server->cluster);
     gr_users_load(&server->clients.shared.users, &server->talks.members.facts);
     gr_buckets_load(&server->clients.shared.buckets, &server->talks.members.facts);
@@ -181,21 +191,19 @@ static bool fail(char *why, const char *word, const char *text)
     return false;
 }
 
-// guard-3.
-static bool say(struct gr_server *server, enum gr_fact_kind kind, uint64_t key,
-    struct gr_bytes value, char *why)
+static bool fail_full(char *why)
 {
-    const struct gr_known *known = gr_facts_find(&server->talks.members.facts, kind, key);
-    uint64_t now = (uint64_t)gr_talks_time(server).ms,
-             next = known != NULL ? known->version + 1 : 1;
-    struct gr_fact fact = gr_fact_make(kind, key, GR_MAX(now, next), value);
-    if (fact.version > GR_FACT_VERSION_MAX || !gr_talks_say(server, &fact))
-        return fail(why, "ERR", "the cluster metadata is full");
-    // At once, and to all: whoever is told OK goes on at any node.
-    for (uint16_t m = 1; m < server->talks.members.count; m++)
-        gr_gossip_tell(
-            &server->talks.members, m, gr_facts_find(&server->talks.members.facts, kind, key));
-    return true;
+    return fail(why, "ERR", "the cluster metadata is full");
+}
+
+// guard-3.
+static bool say_authority(struct gr_server *server, struct gr_bytes value, char *why)
+{
+    const struct gr_known *known =
+        gr_facts_find(&server->talks.members.facts, GR_FACT_AUTHORITY, 0);
+    uint64_t version = GR_MAX((uint64_t)gr_talks_time(server).ms, known->version + 1);
+    struct gr_fact fact = gr_fact_make(GR_FACT_AUTHORITY, 0, version, value);
+    return (version <= GR_FACT_VERSION_MAX && gr_talks_say(server, &fact)) || fail_full(why);
 }
 
 static bool save(struct gr_server *server, char *why)
@@ -208,43 +216,43 @@ static bool save(struct gr_server *server, char *why)
         "INCOMPLETE the change is in effect but is not yet saved on this node's disk:", trouble);
 }
 
-static bool fits(const struct gr_server *server, enum gr_fact_kind kind, uint64_t key, uint32_t max)
+// registry-2. Whole entries are never removed, and they must leave room for the other facts.
+static bool has_room_for_entry(const struct gr_server *server, enum gr_fact_kind kind, uint64_t id)
 {
     const struct gr_facts *facts = &server->talks.members.facts;
     uint32_t count = 0;
     for (const struct gr_known *known = NULL; (known = gr_facts_next(facts, kind, known)) != NULL;)
         count++;
-    return (count < max && facts->map.count < GR_FACTS_MAX) ||
-           gr_facts_find(facts, kind, key) != NULL;
+    return count < (kind == GR_FACT_USER ? (uint32_t)GR_USERS_MAX : (uint32_t)GR_BUCKETS_MAX) ||
+           gr_facts_find(facts, kind, id) != NULL;
 }
 
-static bool has_room(void *host, struct gr_bytes name)
+static bool change_entry(struct gr_server *server, const struct gr_registry_type *type,
+    struct gr_registry_change change, char *why)
 {
-    return fits(host, GR_FACT_USER, gr_user_id(name), GR_USERS_MAX);
+    change.time_ms = (uint64_t)gr_talks_time(server).ms;
+    change.actor = gr_switch_spoken(server) >= GR_SPOKEN_METADATA ? server->metadata_actor : 0;
+    if (change.actor == 0 && !has_room_for_entry(server, type->kind, change.id))
+        return fail(why, "ERR",
+            "deleted users and buckets count toward their limits until the upgrade is complete; "
+            "reuse a name, or see `gramme status`");
+    struct gr_arena arena = {};
+    struct gr_registry_facts made =
+        gr_registry_change(type, &server->talks.members.facts, &change, &arena);
+    bool is_taken = made.count > 0;
+    for (uint32_t i = 0; i < made.count && is_taken; i++)
+        is_taken = gr_talks_say(server, &made.fact[i]);
+    gr_arena_deinit(&arena);
+    return is_taken || fail_full(why);
 }
 
-static bool has_bucket_room(void *host, struct gr_bytes name)
+static bool keep(void *host, const struct gr_registry_type *type,
+    const struct gr_registry_change *change, uint32_t count, char *why)
 {
-    return fits(host, GR_FACT_BUCKET, gr_bucket_id(name), GR_BUCKETS_MAX);
-}
-
-static bool keep_bucket(void *host, struct gr_bytes name, struct gr_bytes value, char *why)
-{
-    if (has_bucket_room(host, name))
-        return say(host, GR_FACT_BUCKET, gr_bucket_id(name), value, why) && save(host, why);
-    snprintf(why, GR_GUARD_WHY_BYTES, "ERR " GR_BUCKETS_FULL, GR_BUCKETS_MAX);
-    return false;
-}
-
-static bool keep(
-    void *host, const struct gr_bytes *name, uint32_t count, struct gr_bytes value, char *why)
-{
-    struct gr_server *server = host;
     for (uint32_t i = 0; i < count; i++)
-        if ((value.size > 0 || gr_users_find(&server->clients.shared.users, name[i]) != NULL) &&
-            !say(server, GR_FACT_USER, gr_user_id(name[i]), value, why))
+        if (!change_entry(host, type, change[i], why))
             return false;
-    return save(server, why);
+    return save(host, why);
 }
 
 // guard-4.
@@ -284,8 +292,7 @@ static bool change_authority(
     struct gr_writer value;
     gr_writer_init(&value, GR_FACT_BYTES_MAX);
     gr_authority_encode(&value, authority);
-    bool good =
-        say(server, GR_FACT_AUTHORITY, 0, gr_writer_bytes(&value), why) && save(server, why);
+    bool good = say_authority(server, gr_writer_bytes(&value), why) && save(server, why);
     gr_writer_deinit(&value);
     return good;
 }
@@ -351,5 +358,10 @@ static bool ask(
     return true;
 }
 
-const struct gr_redis_guard gr_guard_face = {
-    gr_logins_hash, has_room, keep, gr_audit_change, ask, has_bucket_room, keep_bucket};
+static void confirm(void *host, uint64_t id)
+{
+    struct gr_server *server = host;
+    server->guard_clients.hold_replies(server, id, gr_spread_confirm(server));
+}
+
+const struct gr_redis_guard gr_guard_face = {gr_logins_hash, keep, confirm, gr_audit_change, ask};

@@ -35,6 +35,8 @@ struct gr_guard_clients {
     // Delivers the password hash that the connection waits for. A closed connection ignores it.
     void (*hashed)(struct gr_server *server, uint64_t id, const struct gr_digest *hash);
     void (*users_changed)(struct gr_server *server);
+    // The connection is sent nothing until that round of confirmation has ended (spread-1).
+    void (*hold_replies)(struct gr_server *server, uint64_t id, uint64_t round);
 };
 
 // Behind gr_roster_open. `exposed`: an address at which it will listen and that other machines reach, or NULL.

@@ -170,6 +170,7 @@ static void go_on(uv_timer_t *timer)
     struct gr_server *server = timer->data;
     struct gr_logins *logins = &server->logins;
     struct gr_login *next = NULL;
+    bool is_caught_up = server->spread.is_caught_up; // spread-5
     uint64_t now = uv_now(&server->loop);
     for (struct gr_list_node *at = logins->sources.first; at != NULL; at = at->after)
         ((struct source *)at)->held = now < ((struct source *)at)->free_ms;
@@ -183,7 +184,8 @@ static void go_on(uv_timer_t *timer)
             drop(logins, login);
             continue;
         }
-        if (login != logins->hashed && now >= login->due_ms && (source == NULL || !source->held)) {
+        if (is_caught_up && login != logins->hashed && now >= login->due_ms &&
+            (source == NULL || !source->held)) {
             waits = !answer(server, login);
             if (waits && (next == NULL || failures_of(login) < failures_of(next)))
                 next = login; // logins-3
@@ -217,7 +219,7 @@ bool gr_logins_hash(void *host, uint64_t id, const char *address,
         login->mark.byte);
     gr_list_append(&logins->waiting, &login->link);
     struct gr_login_known *known = recall(logins, login);
-    bool waits = !is_known(server, login);
+    bool waits = !is_known(server, login) || !server->spread.is_caught_up;
     if (known != NULL && !is_right(server, login)) { // logins-2
         login->due_ms = now + pause_ms(++known->failures);
         waits = true;

@@ -5,14 +5,18 @@
 //       creation gets a lower version.
 #include "shell/security/setup.h"
 
+#include <stdio.h>
+#include <sys/random.h>
 #include <time.h>
 
+#include "core/data/spoken.h"
 #include "shell/config/config.h"
 #include "shell/config/datadir.h"
 #include "shell/membership/facts.h"
 #include "shell/os/file.h"
 #include "shell/security/authority.h"
 #include "shell/security/password.h"
+#include "wire/peer/join.h"
 
 static bool read_file(struct gr_setup *setup, const char *data, const char *name, char *why)
 {
@@ -23,8 +27,10 @@ static bool read_file(struct gr_setup *setup, const char *data, const char *name
     gr_datadir_file(data, name, path);
     enum gr_err err = gr_facts_read(path, &arena, &fact, &count, why, GR_WHY_BYTES);
     for (uint32_t i = 0; i < count; i++)
-        if (fact[i].kind == GR_FACT_USER || fact[i].kind == GR_FACT_AUTHORITY)
+        if (gr_join_carries(fact[i].kind))
             (void)gr_facts_take(&setup->facts, &fact[i], false);
+        else if (fact[i].kind == GR_FACT_SPOKEN)
+            setup->uses_catalogs = fact[i].version >= GR_SPOKEN_METADATA;
     gr_arena_deinit(&arena);
     return err == GR_OK || err == GR_ERR_NOT_FOUND;
 }
@@ -54,7 +60,7 @@ static void add(
     const struct gr_known *known = gr_facts_find(&setup->facts, kind, key);
     uint64_t now_s = (uint64_t)time(NULL);
     uint64_t version = known != NULL ? GR_MAX(known->version + 1, now_s * 1000)
-                                     : ((uint64_t)1 << 36) - now_s; // setup-1
+                                     : GR_REGISTRY_PROVISIONAL_MAX - now_s; // setup-1
     struct gr_fact fact = gr_fact_make(kind, key, version, gr_writer_bytes(value));
     gr_assert(!value->bad && gr_facts_take(&setup->facts, &fact, false));
     gr_writer_deinit(value);
@@ -69,6 +75,21 @@ void gr_setup_ca(struct gr_setup *setup)
     gr_authority_encode(&value, &authority);
     gr_authority_deinit(&authority);
     add(setup, GR_FACT_AUTHORITY, 0, &value);
+}
+
+// Frees the value. The user replaces whatever this node knows of it.
+static void change_catalog(struct gr_setup *setup, uint64_t id, struct gr_writer *value)
+{
+    struct gr_arena arena = {};
+    struct gr_registry_change change = {
+        .id = id, .value = gr_writer_bytes(value), .stated = GR_REVOKED_ALL};
+    gr_assert(getrandom(&change.actor, sizeof change.actor, 0) == (ssize_t)sizeof change.actor);
+    change.actor |= 1;
+    struct gr_registry_facts made =
+        gr_registry_change(&gr_user_registry, &setup->facts, &change, &arena);
+    setup->is_full |= made.count == 0 || !gr_facts_take(&setup->facts, &made.fact[0], false);
+    gr_arena_deinit(&arena);
+    gr_writer_deinit(value);
 }
 
 // One who may do everything; without a password it is off.
@@ -86,7 +107,10 @@ static void add_user(struct gr_setup *setup, const char *name, const char *passw
     }
     gr_writer_init(&value, GR_USER_BYTES_MAX);
     gr_user_encode(&value, &user);
-    add(setup, GR_FACT_USER, gr_user_id(user.name), &value);
+    if (setup->uses_catalogs)
+        change_catalog(setup, gr_user_id(user.name), &value);
+    else
+        add(setup, GR_FACT_USER, gr_user_id(user.name), &value);
     gr_user_deinit(&user);
 }
 
@@ -105,6 +129,10 @@ bool gr_setup_write(const struct gr_setup *setup, const char *data, char *why)
     const struct gr_known *known = gr_facts_find(&setup->facts, GR_FACT_AUTHORITY, 0);
     struct gr_authority authority = {0};
     char path[GR_DATADIR_PATH_BYTES];
+    if (setup->is_full) {
+        snprintf(why, GR_WHY_BYTES, "The cluster metadata has no room for the user.");
+        return false;
+    }
     bool good = gr_datadir_prepare(data, why, GR_WHY_BYTES) == GR_OK;
     if (good && known != NULL &&
         gr_authority_decode(gr_bytes(known->value, known->size), setup->cluster, &authority))

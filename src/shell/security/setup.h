@@ -13,6 +13,8 @@ struct gr_setup {
     const struct gr_cluster *cluster;
     struct gr_facts facts;     // users and the CA
     bool has_ca, has_password; // as the directory was found
+    bool uses_catalogs;        // The cluster has switched over (registry-2).
+    bool is_full;              // A user could not be added.
 };
 
 // Reads what the directory knows; it may be missing, or in use. Where these fail, `why` (GR_WHY_BYTES) has one sentence.

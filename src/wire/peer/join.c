@@ -113,15 +113,20 @@ bool gr_join_proves(const struct gr_join_request *request, const struct gr_join_
     return is_proof(request->proof, key, newcomer);
 }
 
+bool gr_join_carries(enum gr_fact_kind kind)
+{
+    return kind == GR_FACT_USER || kind == GR_FACT_AUTHORITY || kind == GR_FACT_CATALOG;
+}
+
 void gr_join_welcome(struct gr_writer *out, const struct gr_join_key *key,
     struct gr_bytes cluster_file, const struct gr_facts *facts)
 {
     gr_write_u8(out, WELCOME);
     write_proof(out, key, member);
     gr_write_block(out, cluster_file);
-    for (enum gr_fact_kind kind = GR_FACT_USER; kind <= GR_FACT_AUTHORITY; kind++)
+    for (enum gr_fact_kind kind = 1; kind < GR_FACT_KINDS; kind++)
         for (const struct gr_known *known = NULL;
-            (known = gr_facts_next(facts, kind, known)) != NULL;) {
+            gr_join_carries(kind) && (known = gr_facts_next(facts, kind, known)) != NULL;) {
             gr_write_u8(out, known->kind);
             gr_write_u64(out, known->key);
             gr_write_u64(out, known->version);
@@ -154,9 +159,8 @@ bool gr_join_read_answer(struct gr_bytes input, const struct gr_join_key *key,
     for (uint8_t kind; (kind = gr_read_u8(&in)) != 0;) {
         uint64_t id = gr_read_u64(&in), version = gr_read_u64(&in);
         struct gr_fact fact = gr_fact_make(
-            (enum gr_fact_kind)kind, id, version, gr_read_block(&in, GR_FACT_BYTES_MAX));
-        if (version == 0 || version > GR_FACT_VERSION_MAX ||
-            (kind != GR_FACT_USER && kind != GR_FACT_AUTHORITY)) // join-2
+            (enum gr_fact_kind)kind, id, version, gr_read_block(&in, gr_fact_bytes_max(kind)));
+        if (version == 0 || version > GR_FACT_VERSION_MAX || !gr_join_carries(kind)) // join-2
             gr_reader_fail(&in);
         else
             (void)gr_facts_take(facts, &fact, false);

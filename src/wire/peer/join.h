@@ -59,7 +59,8 @@ bool gr_join_is_request(struct gr_bytes input);
 [[nodiscard]] enum gr_err gr_join_read_request(struct gr_bytes input, struct gr_join_request *ret);
 bool gr_join_proves(const struct gr_join_request *request, const struct gr_join_key *key);
 
-// Of `facts` go those of GR_FACT_USER and GR_FACT_AUTHORITY.
+// A joining node gets the facts of this kind: the users and the CA.
+bool gr_join_carries(enum gr_fact_kind kind);
 void gr_join_welcome(struct gr_writer *out, const struct gr_join_key *key,
     struct gr_bytes cluster_file, const struct gr_facts *facts);
 void gr_join_refuse(struct gr_writer *out, const char *reason);

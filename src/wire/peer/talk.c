@@ -43,12 +43,35 @@ static const struct gr_fact *read_facts(
             list[i] = (struct gr_fact){
                 .kind = kind, .key = key, .version = version, .hash = gr_read_u64(in)};
         else
-            list[i] = gr_fact_make(kind, key, version, gr_read_block(in, GR_FACT_BYTES_MAX));
+            list[i] = gr_fact_make(kind, key, version, gr_read_block(in, gr_fact_bytes_max(kind)));
         if (in->bad)
             return NULL;
     }
     *ret_count = (uint32_t)count;
     return list;
+}
+
+static void write_push(struct gr_writer *out, const struct gr_talk *talk)
+{
+    gr_write_u64(out, talk->push.origin);
+    gr_write_u64(out, talk->push.target);
+    if (talk->type == GR_TALK_PUSH)
+        write_facts(out, talk->fact_list, talk->fact_count, false);
+    else
+        gr_write_u8(out, talk->push.is_applied);
+}
+
+static void read_push(
+    struct gr_reader *in, struct gr_arena *arena, bool is_answer, struct gr_talk *talk)
+{
+    talk->push.origin = gr_read_u64(in);
+    talk->push.target = gr_read_u64(in);
+    uint8_t is_applied = is_answer ? gr_read_u8(in) : 0;
+    talk->push.is_applied = is_applied == 1;
+    if (is_applied > 1)
+        gr_reader_fail(in);
+    if (!is_answer)
+        talk->fact_list = read_facts(in, arena, &talk->fact_count, false);
 }
 
 void gr_talk_encode(struct gr_writer *out, const struct gr_talk *talk)
@@ -99,6 +122,10 @@ void gr_talk_encode(struct gr_writer *out, const struct gr_talk *talk)
         out->bad |= talk->report.bytes.size > GR_TALK_REPORT_BYTES_MAX;
         gr_write_u8(out, talk->report.kind);
         gr_write_block(out, talk->report.bytes);
+        break;
+    case GR_TALK_PUSH:
+    case GR_TALK_PUSHED:
+        write_push(out, talk);
         break;
     case GR_TALK_COUNT:
         gr_unreachable("a type of talk");
@@ -193,6 +220,10 @@ enum gr_err gr_talk_decode(struct gr_bytes bytes, struct gr_arena *arena, struct
     case GR_TALK_REPORT:
         talk.report.kind = gr_read_u8(&in);
         talk.report.bytes = gr_read_block(&in, GR_TALK_REPORT_BYTES_MAX);
+        break;
+    case GR_TALK_PUSH:
+    case GR_TALK_PUSHED:
+        read_push(&in, arena, type == GR_TALK_PUSHED, &talk);
         break;
     default: // a later program's, or not even a type
         return in.bad || type == 0 ? GR_ERR_MALFORMED : GR_ERR_FORMAT;

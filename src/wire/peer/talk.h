@@ -19,7 +19,7 @@ void gr_talk_encode(struct gr_writer *out, const struct gr_talk *talk);
 
 // Parses all of `bytes`. Values are borrowed from them, lists are in `arena`; every field that the
 // type does not use is zero. Checked: versions from 1 to GR_FACT_VERSION_MAX, of a status one that
-// there is; values of at most GR_FACT_BYTES_MAX, lists of at most GR_TALK_FACTS_MAX; times from 0
+// there is; values of at most gr_fact_bytes_max, lists of at most GR_TALK_FACTS_MAX; times from 0
 // to GR_TALK_MS_MAX, of a machine that is not 0; nothing left over. A kind may be any but 0
 // (core/members/facts.h). GR_ERR_FORMAT: a type of talk that this program does not know; whoever
 // was sent it does as if it had not come. GR_ERR_MALFORMED: it is none. *ret is untouched by both.
