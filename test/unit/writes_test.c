@@ -104,7 +104,7 @@ static void assert_logged_once(uint64_t write_count)
     assert_int_equal(event.status, GR_ERR_IO);
 
     int lines = 0;
-    rewind(log);
+    assert_int_equal(fseek(log, 0, SEEK_SET), 0);
     for (char line[500]; fgets(line, sizeof line, log) != NULL;)
         lines += strstr(line, "a sync failed") != NULL && strstr(line, "the disk is gone") != NULL;
     assert_int_equal(fclose(log), 0);
