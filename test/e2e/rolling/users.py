@@ -1,6 +1,8 @@
 """Users and bucket properties of the release stay unchanged, and every node can change others."""
 from __future__ import annotations
 
+from collections.abc import Sequence
+
 from cluster import Cluster
 from lib import Cases, Resp
 
@@ -11,7 +13,7 @@ KEPT = [("ACL", "SETUSER", "kept", "on", ">two", ">one", "~a:*", "%R~b:*", "&new
 QUESTIONS = [("ACL", "GETUSER", "kept"), ("ACL", "GETUSER", "idle"), ("GR.BUCKET", "GET", "kept")]
 
 
-def answers(cluster: Cluster, questions: list[tuple[object, ...]]) -> list[object]:
+def answers(cluster: Cluster, questions: Sequence[tuple[object, ...]]) -> list[object]:
     found: list[object] = []
     for node in cluster.nodes:
         with Resp(cluster.port(node)) as client:
@@ -29,8 +31,8 @@ def write(cluster: Cluster) -> object:
 def check(cases: Cases, cluster: Cluster, kept: object, step: int, what: str) -> None:
     cases.equal(answers(cluster, QUESTIONS), [kept] * 3, f"{what}: the release's users and properties are unchanged")
     for node in cluster.nodes:
-        questions: list[tuple[object, ...]] = [("ACL", "GETUSER", f"user{step - 1}.{node}"),
-                                               ("ACL", "GETUSER", f"user{step}.{node}"), ("GR.BUCKET", "GET", "new")]
+        questions = [("ACL", "GETUSER", f"user{step - 1}.{node}"),
+                     ("ACL", "GETUSER", f"user{step}.{node}"), ("GR.BUCKET", "GET", "new")]
         with Resp(cluster.port(node)) as client:
             client.ask_all([("ACL", "DELUSER", f"user{step - 1}.{node}"), ("ACL", "SETUSER", f"user{step}.{node}"),
                             ("GR.BUCKET", "SET", "new", "ttl", 10 * step + node)])
