@@ -50,6 +50,7 @@ static inline void host_answer(struct host *host, const struct gr_request *reque
         host_update(host, request, entry, &result, &arena);
         break;
     case GR_OP_DUMP:
+    case GR_OP_MOVES:
     case GR_OP_SCAN:
         host_scan(host, request, &result, &arena);
         break;
@@ -67,7 +68,8 @@ static inline void host_answer(struct host *host, const struct gr_request *reque
     }
     struct gr_replica_view view[2] = {
         {.member = 0, .record = result.record}, {.member = 2, .err = GR_ERR_TIMEOUT}};
-    result.view = view;
+    if (request->op == GR_OP_EXPLAIN)
+        result.view = view;
     const struct gr_record stored = result.record;
     bool counts;
     result.merged = &stored;

@@ -5,6 +5,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "core/moves.h"
 #include "redis/redis.h"
 #include "test/hooks.h"
 
@@ -215,6 +216,10 @@ static inline void host_scan(struct host *host, const struct gr_request *request
     result->key = key;
     result->cursor = GR_CURSOR_END;
     result->dump = gr_arena_new(arena, struct gr_dump); // a dump finds nothing
+    static const int64_t moved_ms[GR_MEMBERS_MAX];
+    static const struct gr_moves_view no_moves = {.moved_ms = moved_ms};
+    if (request->op == GR_OP_MOVES)
+        result->moves = &no_moves;
     for (size_t i = request->cursor; i < HOST_KEYS_MAX; i++) {
         if (result->key_count >= request->limit) {
             result->cursor = i;

@@ -132,11 +132,19 @@ void trio_add_prop(const char *bucket, const char *name, const char *value)
         bucket, *gr_buckets_find(&trio.host[A].shared.buckets, gr_bytes_text(bucket)), name, value);
 }
 
+static void check_event(void *host, const struct gr_audit_event *event)
+{
+    (void)host;
+    trio_check(event->what.size > 0, "an audit event names its command");
+}
+
 void trio_open_session(int client)
 {
+    static const struct gr_redis_guard guard = {.record = check_event};
     struct host *host = &trio.host[client % TRIO];
     struct gr_redis_host face = {.host = host,
         .shared = &host->shared,
+        .guard = &guard,
         .agreed = agreed,
         .scripts = &stub_scripts,
         .submit = submit,

@@ -61,7 +61,7 @@ TABLE = [
     Row("e2e/switch", "full scale", SUITE, "e2e", releases="0.5.0", long="--long"),
     Row("e2e/upgrade e2e/tls_upgrade e2e/join_trust e2e/slot_map", "full", SUITE, "e2e", releases="0.5.0"),
     Row("e2e/released", "full scale", "test/released/run"),
-    Row("e2e/backup e2e/operations", "full asan", SUITE, "e2e"),
+    Row("e2e/backup e2e/whole_data e2e/operations", "full asan", SUITE, "e2e"),
     Row("e2e/strict", "full asan scale", SUITE),
     Row("e2e/tags", "full scale", SUITE, "frameworks"),
     Row("e2e/applications", "full", SUITE, "e2e frameworks"),

@@ -34,6 +34,7 @@ struct gr_options {
     // Backup, restore, import and export. NULL = not given.
     const char *db, *bucket, *into_db, *source_ca, *source_cert, *source_key, *from, *format;
     const char *skip[GR_OPTION_LIST_MAX + 1];
+    bool keep, settings;
     bool replace, dry_run, resume, users, passwords, against_cluster, follow, scan, finish, verify;
 };
 
@@ -77,11 +78,12 @@ struct gr_options {
     X(BUCKET, "bucket", bucket, TEXT, "NAME", "The bucket to use")                                 \
     X(INTO_DB, "into-db", into_db, TEXT, "N", "Write the keys to this database instead")           \
     X(REPLACE, "replace", replace, BOOLEAN, "", "Overwrite keys that exist")                       \
-    X(DRY_RUN, "dry-run", dry_run, BOOLEAN, "", "Check the source and write nothing")              \
+    X(KEEP, "keep", keep, BOOLEAN, "", "Accept keys that exist with another value")                \
+    X(DRY_RUN, "dry-run", dry_run, BOOLEAN, "", "Make all checks and write nothing")               \
     X(RESUME, "resume", resume, BOOLEAN, "", "Continue an interrupted run")                        \
     X(USERS, "users", users, BOOLEAN, "", "Include users and their rules")                         \
-    X(PASSWORDS, "passwords", passwords, BOOLEAN, "",                                              \
-        "With `--users`, include the password hashes")                                             \
+    X(SETTINGS, "settings", settings, BOOLEAN, "", "Apply the cluster-wide settings")              \
+    X(PASSWORDS, "passwords", passwords, BOOLEAN, "", "Include the password hashes")               \
     X(AGAINST_CLUSTER, "against-cluster", against_cluster, BOOLEAN, "",                            \
         "List keys that differ from the cluster")                                                  \
     X(SKIP, "skip", skip, TEXT, "KIND", "Leave out this kind of data; can be repeated")            \

@@ -13,7 +13,8 @@
 #define ASKING    GR_TAKES_COMMON
 #define KEYED     (ASKING | GR_TAKES(DB) | GR_TAKES(BUCKET))
 #define SELECTING (ASKING | GR_TAKES(DB) | GR_TAKES(MATCH) | GR_TAKES(RESUME))
-#define LOADING   (SELECTING | GR_TAKES(INTO_DB) | GR_TAKES(REPLACE) | GR_TAKES(DRY_RUN))
+#define LOADING                                                                                    \
+    (SELECTING | GR_TAKES(INTO_DB) | GR_TAKES(REPLACE) | GR_TAKES(KEEP) | GR_TAKES(DRY_RUN))
 #define WRITING                                                                                    \
     (KEYED | GR_TAKES(W) | GR_TAKES(PW) | GR_TAKES(DW) | GR_TAKES(CONTEXT) | GR_TAKES(BLIND))
 
@@ -380,34 +381,44 @@ const struct gr_verb gr_verbs[] = {
         "extra in it or different, and exits with status 1 if there are any.",
         ASKING | GR_TAKES(AGAINST_CLUSTER), 1, 1, gr_verb_backup_verify},
     {"backup", "Back up a running cluster", "FILE|-",
-        "Writes all keys with their types, TTLs, siblings and metadata, and the bucket\n"
-        "properties, to FILE or to standard output. The backup contains every write that\n"
-        "was acknowledged before it began, or the write that replaced it. It is not a\n"
-        "snapshot of one moment.\n"
+        "Writes all keys with their types, TTLs, siblings and metadata to FILE or to\n"
+        "standard output. The backup contains every write that was acknowledged before it\n"
+        "began, or the write that replaced it, also if a transaction moves the data to\n"
+        "another key. It is not a snapshot of one moment.\n"
         "\n"
-        "The file is named FILE.incomplete and the exit status is 1 if a flush ran\n"
-        "meanwhile, W members were down or damaged, or a partition had fewer than R\n"
-        "reachable owners.\n"
+        "It also contains the bucket properties, the users and the cluster-wide settings.\n"
+        "`--skip users` and `--skip settings` leave those out.\n"
+        "\n"
+        "If it may lack an acknowledged write, the file is named FILE.incomplete, the\n"
+        "reason is printed, and the exit status is 1.\n"
         "\n"
         "A reply may take 30s by default. A failing command is retried for twice the\n"
         "`--timeout`, on other members too.",
-        SELECTING | GR_TAKES(BUCKET) | GR_TAKES(USERS) | GR_TAKES(PASSWORDS), 1, 1, gr_verb_backup},
+        SELECTING | GR_TAKES(BUCKET) | GR_TAKES(USERS) | GR_TAKES(PASSWORDS) | GR_TAKES(SKIP), 1, 1,
+        gr_verb_backup},
     {"restore", "Write the keys of a backup to a cluster", "FILE|-",
         "Writes each key of the backup that the cluster does not have, as a new write.\n"
-        "The cluster can have any size, and can be in use. With `--replace`, existing\n"
-        "keys are overwritten. Keys that are not in the backup are never changed.\n"
+        "The cluster can have any size, and can be in use. Keys that are not in the\n"
+        "backup are never changed. Users and cluster-wide settings are applied only with\n"
+        "`--users` and `--settings`.\n"
+        "\n"
+        "The exit status is 1 if the options select nothing, or if a key exists with\n"
+        "another value. `--replace` overwrites such keys, and `--keep` accepts them.\n"
         "\n"
         "A file is verified before the first write. Repeating a restore is harmless.\n"
         "Keys that were deleted on purpose since the backup come back too.",
-        LOADING | GR_TAKES(BUCKET) | GR_TAKES(USERS), 1, 1, gr_verb_restore},
+        LOADING | GR_TAKES(BUCKET) | GR_TAKES(USERS) | GR_TAKES(SETTINGS), 1, 1, gr_verb_restore},
     {"import", "Copy keys from Redis or Valkey", "[FILE|-|URL]",
         "Loads an RDB file, or the server or Redis Cluster at a URL such as\n"
         "`redis://USER@HOST:PORT`. `rediss://` uses TLS. The password comes from\n"
-        "`GRAMME_SOURCE_PASSWORD`. Existing keys are kept unless `--replace` is given.\n"
+        "`GRAMME_SOURCE_PASSWORD`.\n"
+        "\n"
+        "The exit status is 1 if a key exists with another value. `--replace` overwrites\n"
+        "such keys, and `--keep` accepts them.\n"
         "\n"
         "Data that Gramme cannot store stops the import, unless `--skip` names its kind:\n"
         "stream, module, function, field-ttl, empty-key or limit. Each skipped key is\n"
-        "listed on standard error.\n"
+        "listed on standard error. The base of an append-only file needs `--skip aof`.\n"
         "\n"
         "With `--follow`, the import keeps copying changes. To cut over, stop the writes\n"
         "to Redis, run `gramme import --finish` as the same user on the same host, and\n"
@@ -420,13 +431,14 @@ const struct gr_verb gr_verbs[] = {
         0, 1, gr_verb_import},
     {"export", "Write keys in a format for Redis", "FILE|-",
         "Writes an RDB file, or with `--format resp` commands for `redis-cli --pipe`.\n"
-        "Only the visible one of a key's siblings is written, without its metadata.\n"
+        "Siblings and HTTP metadata stop the export, unless `--skip siblings` and\n"
+        "`--skip metadata` leave them out. The value that GET returns is then written.\n"
         "\n"
         "Redis has no named buckets. Export one with `--bucket NAME --into-db N`, or\n"
         "leave them out with `--skip bucket`.\n"
         "\n"
-        "If W members were down or damaged, the file may lack acknowledged writes.\n"
-        "Standard error then has a warning. With `--check`, the exit status is 1.",
+        "If the file may lack an acknowledged write, it is named FILE.incomplete, the\n"
+        "reason is printed, and the exit status is 1. `--check` has no effect.",
         SELECTING | GR_TAKES(BUCKET) | GR_TAKES(INTO_DB) | GR_TAKES(SKIP) | GR_TAKES(FROM) |
             GR_TAKES(FORMAT) | GR_TAKES(CHECK),
         1, 1, gr_verb_export},

@@ -171,6 +171,7 @@ bool gr_node_send(struct gr_node *node, uint16_t peer, struct gr_message *messag
     message->to = to->run;
     message->sequence = ++to->sequence;
     message->hybrid = node->hybrid;
+    message->is_moving = node->moves.writing > 0 && node->config.spoken >= GR_SPOKEN_MOVES;
     gr_node_emit(
         node, &(struct gr_effect){.type = GR_EFFECT_SEND, .peer = peer, .message = message});
     return true;

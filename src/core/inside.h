@@ -24,6 +24,7 @@
 #include "base/timers.h"
 #include "core/call.h"
 #include "core/data/wide_write.h"
+#include "core/moves.h"
 #include "core/node.h"
 #include "core/pace.h"
 #include "core/peer.h"
@@ -296,6 +297,7 @@ struct gr_node {
     struct gr_patterns patterns;  // of strict keys
     struct gr_strict *strict;     // NULL until it is needed
     struct gr_map strict_commits; // command/strict_commit.c
+    struct gr_moves moves;
 };
 
 // cleanup-4. The job has new work.

@@ -132,6 +132,7 @@ void gr_node_free(struct gr_node *node)
     gr_strict_deinit(node);
     gr_strict_commits_deinit(node);
     gr_transactions_deinit(node);
+    gr_moves_deinit(node);
     gr_groups_deinit(node);
     gr_locks_deinit(node);
     gr_ownerless_deinit(node);

@@ -23,6 +23,7 @@ gr_core_sources = files(
     'command/group_keys.c',
     'command/increments.c',
     'command/locks.c',
+    'command/moves.c',
     'command/restore.c',
     'command/route.c',
     'command/solo.c',

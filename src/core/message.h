@@ -142,6 +142,7 @@ struct gr_message {
     uint64_t sequence;    // 1, 2, 3 ... per sender's run and receiver
     gr_hybrid hybrid;     // the sender's hybrid time
     struct gr_floors floors; // floors-2
+    bool is_moving;          // moves-4: the sender is writing a move
     // DELTA, COMMAND: the write has `piece_total` elements, and these begin at `piece_first` (pieces.c).
     uint32_t piece_first, piece_total;
 

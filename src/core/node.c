@@ -96,6 +96,8 @@ static void on_message(struct gr_node *node, uint16_t peer, const struct gr_mess
         GR_RULE(node, NO_DEDUPE))
         return;
     gr_node_adopt_hybrid(node, message->hybrid);
+    if (message->is_moving) // moves-4
+        node->peer[peer].moved = node->now;
     gr_node_count_given(node, message, false);
     if (message->floors.count > 0) // floors-2
         gr_flush_take_floors(node, message);
@@ -505,6 +507,8 @@ void gr_node_step(struct gr_node *node, const struct gr_event *event, struct gr_
     node->arrived = node->counted = (struct gr_instant){event->now.ns - event->waited.ns};
     node->wall = event->wall;
     node->unsure = event->unsure;
+    if (node->moves.heard_since.ns == 0 && node->config.spoken >= GR_SPOKEN_MOVES) // moves-4
+        node->moves.heard_since = node->now;
     gr_arena_clear(&node->scratch);
     take(node, event);
     node->arrived = node->counted = node->now;

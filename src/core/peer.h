@@ -28,6 +28,7 @@ struct gr_peer {
     struct gr_instant heard; // when it last answered, or a part of a message moved
     bool was_slow;           // gr_reach_is_slow held for its latest answer
     struct gr_health health;
+    struct gr_instant moved; // when it was last known to write a move (moves-4); 0: never
     // reach.c
     struct gr_instant linked;  // when its link last went up or down
     struct gr_instant alive;   // `heard`, a PONG or a new link, whichever was last

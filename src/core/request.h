@@ -20,6 +20,7 @@ enum gr_op {
     GR_OP_COMMIT,  // ends `transaction` and writes its changes; `ordered`
     GR_OP_ABORT,   // ends `transaction` and discards the changes that are not written yet
     GR_OP_DUMP,    // one page of keys with their values, from `cursor` on (request/dump.c)
+    GR_OP_MOVES,   // this node's log of moves, from the position `cursor` on (command/moves.c)
 };
 
 // The plain face: what Redis commands do to the one value that they see (the winner). SET without
@@ -173,7 +174,8 @@ struct gr_request {
     bool is_rewritten;  // DELETE: a later command of its block writes the key again (degraded-7)
     bool lists_expired; // SCAN, inside the core only (strict_flush-1)
     bool is_dumped;     // GET: it is for a backup (strict_request-5)
-    uint8_t freshness;  // GET outside a transaction: enum gr_freshness
+    bool holds : 1, releases : 1; // MOVES: begins or ends a hold (moves-5)
+    uint8_t freshness;            // GET outside a transaction: enum gr_freshness
 
     struct gr_scope scope; // GET, UPDATE: which elements; SCAN: only keys of its type
 
@@ -263,6 +265,7 @@ struct gr_dump {
 };
 
 struct gr_lock_grant;
+struct gr_moves_view;
 
 // Borrowed for the duration of the emission. `err` is GR_OK exactly when outcome is GR_DONE.
 struct gr_result {
@@ -320,6 +323,7 @@ struct gr_result {
         const struct gr_replica_view *view;      // EXPLAIN, in preference-list order
         struct gr_skipped skipped;               // SCAN
         const struct gr_dump *dump;              // DUMP, which also has `cursor`
+        const struct gr_moves_view *moves;       // MOVES
         const struct gr_unit_outcomes *outcomes; // an indeterminate COMMIT, or NULL
     };
     uint32_t view_count;

@@ -97,6 +97,14 @@ struct gr_cluster_view {
     bool is_n_automatic; // N follows the number of data nodes
 };
 
+// The uses of GR.DUMP and GR.LOAD that the audit log tells apart.
+enum gr_redis_transfer {
+    GR_REDIS_DUMP,
+    GR_REDIS_LOAD_NEW,
+    GR_REDIS_LOAD_REPLACE,
+    GR_REDIS_TRANSFERS
+};
+
 // What all sessions of a node have in common. Zeroed at first.
 struct gr_redis_shared {
     struct gr_redis_budget budget;
@@ -121,6 +129,10 @@ struct gr_redis_shared {
     struct gr_users
         users; // the host changes them, then calls gr_redis_users_changed for every session
     struct gr_list denials; // ACL LOG
+    struct {
+        uint64_t client; // a hash of its user, name and host
+        struct gr_wall at;
+    } audited[GR_REDIS_TRANSFERS]; // redis_guard-3: the latest event
     struct gr_traffic traffic;
     struct gr_backlog_history backlogs; // the host records it
     struct gr_redis_stats stats;

@@ -345,6 +345,8 @@ static inline void send_request(
             gr_redis_bound(session, cmd, request);
         session->host.shared->budget.reserved += gr_redis_budget_of_read(session, session->reads++);
     }
+    if (request->op == GR_OP_FLUSH || (cmd->spec->flags & GR_REDIS_ADMIN))
+        gr_redis_audit_data(session, cmd, request);
     session->host.submit(session->host.host, session, request);
 }
 

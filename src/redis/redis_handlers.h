@@ -164,6 +164,8 @@ GR_REDIS_RUN(gr_link);
 GR_REDIS_RUN(gr_dump_info);
 GR_REDIS_PREPARE(gr_dump_key);
 GR_REDIS_TAKE(gr_dump_key);
+GR_REDIS_PREPARE(gr_dump_moves);
+GR_REDIS_TAKE(gr_dump_moves);
 GR_REDIS_PREPARE(gr_dump_page);
 GR_REDIS_TAKE(gr_dump_page);
 GR_REDIS_PREPARE(gr_load);

@@ -309,7 +309,8 @@ struct gr_redis {
     const struct gr_redis_spec *last;  // the newest command
     const struct gr_redis_spec *found; // in the table last: the next is often the same
     bool resp3, replies_off, skip_next, ending, input_ended, pumping;
-    bool is_lost; // nobody can receive its replies
+    uint64_t audited[GR_REDIS_TRANSFERS]; // redis_guard-3: the user and name of its latest event
+    bool is_lost;                         // nobody can receive its replies
     size_t output_max;
     struct gr_random random;
     enum { GR_REDIS_READS_DEFAULT, GR_REDIS_READONLY, GR_REDIS_READWRITE } read_mode;
@@ -468,6 +469,9 @@ static inline void gr_redis_confirm(struct gr_redis *session)
 // The command goes on record, with `more` behind it.
 void gr_redis_audit(struct gr_redis *session, const struct gr_redis_command *cmd, const char *event,
     const char *more);
+// Records the request if it is a flush, or belongs to GR.DUMP or GR.LOAD.
+void gr_redis_audit_data(
+    struct gr_redis *session, const struct gr_redis_command *cmd, const struct gr_request *request);
 // Its line of CLIENT LIST (redis_admin.c).
 void gr_redis_print_client(struct gr_writer *to, const struct gr_redis *client, struct gr_wall now);
 // The TYPE filter of CLIENT LIST and CLIENT KILL. A type whose data is NULL matches every client.

@@ -171,6 +171,8 @@ static const struct gr_redis_spec gr_dump_subs[] = {
         TEXT("0.3.0", "Get the cluster state that a backup records")},
     {"gr.dump|key", -5, GR_REDIS_ADMIN | ANY_BUCKET, DO_CALL(gr_dump_key, gr_dump_key),
         HOW("bucket name replicas [page]"), TEXT("0.3.0", "Read a large key for a backup")},
+    {"gr.dump|moves", -3, GR_REDIS_ADMIN | ANY_BUCKET, DO_CALL(gr_dump_moves, gr_dump_moves),
+        HOW("position [HOLD|RELEASE]"), TEXT("0.6.0", "List the keys between which transactions have moved data")},
     {"gr.dump|page", -3, GR_REDIS_ADMIN | BARRIER | ANY_BUCKET, DO_CALL(gr_dump_page, gr_dump_page),
         HOW("cursor [replicas]"), TEXT("0.3.0", "Read a page of keys and values for a backup")},
 };

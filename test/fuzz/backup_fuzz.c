@@ -79,7 +79,11 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     gr_archive_init(&archive);
     gr_archive_write_header(&archive, &file, none);
     gr_archive_write_chunk(&archive, &file,
-        &(struct gr_archive_chunk){input, none, check_entries(input, false), GR_CURSOR_END, true});
+        &(struct gr_archive_chunk){
+            input, none, check_entries(input, false), GR_CURSOR_END, true, false});
+    gr_archive_write_chunk(&archive, &file,
+        &(struct gr_archive_chunk){
+            input, none, check_entries(input, false), GR_CURSOR_END, false, true});
     gr_archive_write_trailer(&archive, &file, none);
     if (read_file(gr_writer_bytes(&file))) {
         file.data[gr_hash64(input, 0) % file.size] ^= 1;

@@ -424,8 +424,8 @@ static void test_types_of_later_programs(void **state)
     struct gr_writer body;
     gr_writer_init(&body, 1 << 20);
     for (uint8_t type = GR_MSG_TYPE_COUNT; type < 255; type++) {
-        if (type > 128 && type < 128 + GR_MSG_TYPE_COUNT)
-            continue; // one that is known, with floors
+        if (type % 64 > 0 && type % 64 < GR_MSG_TYPE_COUNT)
+            continue; // one that is known, with floors or from a sender that writes a move
         begin(&body, type);
         gr_write_bytes(&body, gr_bytes_text("whatever it has"));
         assert_int_equal(verdict(&body), GR_ERR_FORMAT);

@@ -103,6 +103,7 @@ unit_tests = [
     ['types', trio_dep],
     ['flush', trio_dep],
     ['bucket', trio_dep],
+    ['moves', trio_dep],
     ['transaction', trio_dep],
     ['group', trio_dep],
     ['unverified', trio_dep],

@@ -1,9 +1,11 @@
 // gramme backup: writes all keys of a running cluster to a file.
 //
 //   backup-1  The backup is incomplete if a flush of its keys ran, if it has accepted fewer than R replicas,
-//       or by absent-2.
+//       if moved data may be missing (moves_reader.c), or by absent-2.
 //   backup-2  Everything that this verdict needs is in the notes of the file, so a resumed backup has it.
 //   backup-3  An incomplete backup does not get the requested name, and so replaces no complete one.
+//   backup-4  The keys that are read again after the walk become amendments. The moves of an interrupted run are
+//       unknown, so a backup is resumed only if there were none.
 #include "api/text.h"
 #include "base/hash.h"
 #include "bin/backup/transfer.h"
@@ -22,6 +24,9 @@ struct backup {
     uint64_t keys;                           // in `entries`
     struct gr_arena arena;
     struct gr_absent absent;
+    struct gr_moves_reader moves;
+    bool skips_users, skips_settings;
+    bool amends; // the walk has ended
     uint32_t absent_noted;
     bool is_quorum_noted;
 };
@@ -72,82 +77,40 @@ static int note_cluster(struct backup *backup)
             gr_archive_note_write(
                 &backup->notes, GR_WORDS(GR_WORD("strict"), pattern->bucket, pattern->glob));
     }
-    // The settings are only information, so a user who may not read them can still make a backup.
-    reply = gr_pipe_call(&target->lane[0], GR_WORDS(GR_WORD("GR.CLUSTER"), GR_WORD("SETTINGS")));
-    for (uint32_t i = 0; reply != NULL && i < reply->count; i++) {
-        const struct gr_reply *name = gr_reply_field(&reply->value[i], "name");
-        const struct gr_reply *value = gr_reply_field(&reply->value[i], "value");
-        if (name != NULL && value != NULL)
-            gr_archive_note_write(
-                &backup->notes, GR_WORDS(GR_WORD("setting"), name->text, value->text));
-    }
-    if (code != GR_EXIT_OK || !backup->options->users)
-        return code;
-    return gr_users_back_up(target, &backup->notes);
+    if (code == GR_EXIT_OK && !backup->skips_settings &&
+        (code = gr_settings_back_up(target, &backup->notes)) != GR_EXIT_OK)
+        return gr_report(code, "cannot read the cluster settings; --skip settings leaves them out");
+    if (code == GR_EXIT_OK && !backup->skips_users &&
+        (code = gr_users_back_up(target, &backup->notes)) != GR_EXIT_OK)
+        return gr_report(code, "cannot read the users; --skip users leaves them out");
+    return code;
 }
 
 // ---- the verdict -----------------------------------------------------------------------------
 
-// Its data is NULL if the member does not answer.
-static struct gr_bytes ask_flushes(struct backup *backup, const struct gr_status_member *member)
-{
-    struct gramme *client = gr_ask_open_at(backup->options, member->address);
-    const struct gramme_reply *info = NULL;
-    struct gr_bytes digest = {0};
-    enum gramme_outcome outcome =
-        gr_ask(client, &info, "GR.DUMP", "INFO", (const char *)backup->filter.bucket.data, NULL);
-    if (outcome == GRAMME_OK && strcmp(gr_ask_text(info, "cluster"), backup->target.id) == 0)
-        digest = decimal(backup, gr_ask_number(info, "flushes"));
-    gramme_close(client);
-    return digest;
-}
-
 static void survey_members(struct backup *backup)
 {
-    const struct gr_target *target = &backup->target;
-    const struct gr_status_member *end = target->member + target->member_count;
-    for (const struct gr_status_member *member = target->member; member < end; member++) {
-        struct gr_bytes digest = ask_flushes(backup, member);
-        if (digest.data != NULL)
-            gr_archive_note_write(
-                &backup->notes, GR_WORDS(GR_WORD("flushes"), GR_WORD(member->name), digest));
-    }
+    (void)gr_flushes_note(&backup->target, &backup->filter, &backup->notes);
     gr_absent_wait_for_hints(&backup->absent, &backup->target);
     note_absent(backup);
     if (backup->absent.has_timed_out)
         note_text(backup, "incomplete", GR_WORD(GR_ABSENT_TIMEOUT));
 }
 
-// NULL, or the reason why a flush cannot be ruled out.
-static const char *check_flushes(struct backup *backup)
-{
-    const struct gr_target *target = &backup->target;
-    struct gr_reader in = gr_reader_of(gr_writer_bytes(&backup->archive.notes));
-    const char *why = "no member could say whether a flush ran";
-    for (struct gr_archive_note note; gr_archive_note_read(&in, &backup->arena, &note);) {
-        if (note.count != 3 || !gr_bytes_equal(note.word[0], GR_WORD("flushes")))
-            continue;
-        for (int i = 0; i < target->member_count; i++) {
-            if (!gr_bytes_equal(note.word[1], GR_WORD(target->member[i].name)))
-                continue;
-            struct gr_bytes digest = ask_flushes(backup, &target->member[i]);
-            if (digest.data != NULL && !gr_bytes_equal(digest, note.word[2]))
-                return "FLUSHALL, FLUSHDB or a bucket drop ran during the backup";
-            why = digest.data != NULL ? NULL : why;
-        }
-    }
-    return why;
-}
-
 // backup-1.
 static void judge(struct backup *backup)
 {
-    const char *flush = check_flushes(backup);
+    note_absent(backup);
+    const char *flush =
+        gr_flushes_check(&backup->target, &backup->filter, gr_writer_bytes(&backup->archive.notes));
     if (flush != NULL)
         note_text(backup, "incomplete", GR_WORD(flush));
     const char *absent = gr_absent_too_many(&backup->absent, &backup->target);
     if (absent != NULL)
         note_text(backup, "incomplete", GR_WORD(absent));
+    const char *moved = gr_moves_why_incomplete(&backup->moves);
+    if (moved != NULL)
+        note_text(backup, "incomplete", GR_WORD(moved));
 }
 
 // ---- the file --------------------------------------------------------------------------------
@@ -157,7 +120,8 @@ static int write_chunk(struct backup *backup, bool is_resumable)
     note_absent(backup);
     gr_archive_write_chunk(&backup->archive, &backup->record,
         &(struct gr_archive_chunk){gr_writer_bytes(&backup->entries),
-            gr_writer_bytes(&backup->notes), backup->keys, backup->walk.cursor, is_resumable});
+            gr_writer_bytes(&backup->notes), backup->keys, backup->walk.cursor, is_resumable,
+            backup->amends});
     gr_writer_clear(&backup->entries);
     gr_writer_clear(&backup->notes);
     backup->keys = 0;
@@ -211,11 +175,20 @@ static int continue_part(struct backup *backup)
     if (!gr_bytes_equal(gr_backup_note(archive, "cluster"), GR_WORD(backup->target.id)) ||
         !gr_bytes_equal(gr_backup_note(archive, "bucket"), backup->filter.bucket) ||
         !gr_bytes_equal(gr_backup_note(archive, "match"), GR_WORD(match == NULL ? "" : match)) ||
-        (gr_backup_note(archive, "user").data != NULL) != backup->options->users ||
+        (gr_backup_note(archive, "user").data == NULL) != backup->skips_users ||
+        (gr_backup_note(archive, "setting").data == NULL) != backup->skips_settings ||
         (gr_backup_note(archive, "pepper_id").data != NULL) != backup->options->passwords)
         return gr_report(GR_EXIT_ERROR,
             "%s is from another cluster or was made with other options; omit --resume to replace it",
             backup->out.part);
+    struct gr_wall started = {0};
+    (void)gr_decimal_read(gr_backup_note(archive, "started"), &started.ms);
+    if (gr_moves_ran_since(&backup->moves, started)) { // backup-4
+        gr_report(0, GR_MOVES_START_AGAIN);
+        gr_archive_deinit(&backup->archive);
+        gr_archive_init(&backup->archive);
+        return begin(backup);
+    }
     struct gr_reader in = gr_reader_of(gr_writer_bytes(&archive->notes));
     for (struct gr_archive_note note; gr_archive_note_read(&in, &backup->arena, &note);)
         if (note.count == 2 && gr_bytes_equal(note.word[0], GR_WORD("absent")))
@@ -263,17 +236,34 @@ static int finish(struct backup *backup)
     return gr_backup_verdict(archive);
 }
 
+// backup-4.
+static int amend(struct backup *backup)
+{
+    if (gr_moves_end_walk(&backup->moves) == 0)
+        return GR_EXIT_OK;
+    bool had_timed_out = backup->absent.has_timed_out;
+    if (!had_timed_out) // a destination may be on fallback nodes only
+        gr_absent_wait_for_hints(&backup->absent, &backup->target);
+    if (backup->absent.has_timed_out && !had_timed_out)
+        note_text(backup, "incomplete", GR_WORD(GR_ABSENT_TIMEOUT));
+    backup->amends = true;
+    int code = gr_moves_read_again(&backup->moves, &backup->walk);
+    return code != GR_EXIT_OK ? code : write_chunk(backup, false);
+}
+
 static int run(struct backup *backup)
 {
     struct gr_walk *walk = &backup->walk;
     backup->target.quorum = GR_WALK_PREFERS_R;
     gr_progress_begin("backup", 0, 0);
+    gr_moves_open(&backup->moves, &backup->target, &backup->filter);
     int code = backup->options->resume ? resume(backup) : begin(backup);
     if (code != GR_EXIT_OK)
         return code;
     gr_progress_begin("backup", gr_cursor_share(walk->cursor), backup->archive.keys);
     while (code == GR_EXIT_OK && walk->cursor < GR_CURSOR_END) {
         code = gr_walk_page(walk);
+        gr_moves_poll(&backup->moves);
         bool is_full = backup->entries.size >= GR_ARCHIVE_CHUNK_BYTES * 3 / 4;
         if (code == GR_EXIT_OK &&
             (is_full || !backup->archive.is_resumable || walk->cursor == GR_CURSOR_END))
@@ -281,6 +271,7 @@ static int run(struct backup *backup)
         if (code == GR_EXIT_OK)
             gr_progress(gr_cursor_share(walk->cursor), backup->archive.keys + backup->keys);
     }
+    code = code != GR_EXIT_OK ? code : amend(backup);
     if (code != GR_EXIT_OK && backup->out.part[0] != 0)
         gr_report(0, "the backup is not finished; --resume continues %s", backup->out.part);
     return code != GR_EXIT_OK ? code : finish(backup);
@@ -289,12 +280,19 @@ static int run(struct backup *backup)
 int gr_verb_backup(const struct gr_options *options, int argc, char **argv)
 {
     (void)argc;
-    if (options->passwords && !options->users)
-        return gr_report(GR_EXIT_USAGE, "--passwords needs --users");
-    struct backup backup = {.options = options, .out.fd = -1};
+    static const char *const kinds[] = {"users", "settings", NULL};
+    unsigned skips = 0;
+    if (gr_filter_skips(options, kinds, &skips) != GR_EXIT_OK)
+        return GR_EXIT_USAGE;
+    struct backup backup = {
+        .options = options, .out.fd = -1, .skips_users = skips & 1, .skips_settings = skips & 2};
+    if (backup.skips_users && (options->passwords || options->users))
+        return gr_report(GR_EXIT_USAGE, "--skip users excludes --users and --passwords");
     struct gr_writer *buffers[] = {&backup.entries, &backup.notes, &backup.record};
-    backup.walk =
-        (struct gr_walk){&backup.target, &backup.filter, {on_entry, &backup}, 0, &backup.absent};
+    backup.walk = (struct gr_walk){.target = &backup.target,
+        .filter = &backup.filter,
+        .to = {on_entry, &backup},
+        .absent = &backup.absent};
     gr_archive_init(&backup.archive);
     for (size_t i = 0; i < GR_COUNT(buffers); i++)
         gr_writer_init(buffers[i], BUFFER_BYTES_MAX);
@@ -309,6 +307,7 @@ int gr_verb_backup(const struct gr_options *options, int argc, char **argv)
     gr_archive_deinit(&backup.archive);
     gr_arena_deinit(&backup.arena);
     gr_arena_deinit(&backup.absent.arena);
+    gr_moves_close(&backup.moves);
     gr_target_close(&backup.target);
     gr_outfile_close(&backup.out);
     return code;

@@ -1,10 +1,14 @@
 // gramme export: writes the keys of a cluster or a backup for Redis, as an RDB file or as commands.
 //
-//   export-1  Of siblings the visible one is written. The others, and metadata, are counted.
+//   export-1  Redis has no siblings and no metadata. They stop the export unless they are skipped. The visible
+//       sibling is then written, and the rest is counted.
 //   export-2  A named bucket has no place in Redis. It stops the export unless it is skipped or mapped.
 //   export-3  An RDB key begins with its number of elements, so the parts of a collection wait in a
 //       temporary file. Those of a list wait in memory, because they must be sorted.
 //   export-4  No checkpoint covers pages that may be incomplete, so a resumed export reads them again.
+//   export-5  An export is incomplete when a backup would be. It also is if data has moved between keys, because its formats
+//       cannot replace a key. An incomplete export does not get the requested name.
+#include <inttypes.h>
 #include <stdlib.h>
 #include <strings.h>
 #include <time.h>
@@ -16,13 +20,17 @@
 enum { BUFFER_BYTES = 1 << 20, BUFFER_BYTES_MAX = 1 << 30, REDIS_DATABASES = 16 };
 // The numbers of a checkpoint.
 enum { POSITION, SIZE, CHECKSUM, KEYS, EXPIRED, SKIPPED, SIBLINGS, METADATA };
+enum { SKIPS_BUCKETS = 1, SKIPS_SIBLINGS = 2, SKIPS_METADATA = 4 };
 
 struct export {
     const struct gr_options *options;
-    bool is_rdb, skips_buckets, has_warned;
+    bool is_rdb, has_warned;
+    unsigned skips;
     struct gr_filter filter;
     struct gr_target target;
     struct gr_absent absent;
+    struct gr_moves_reader moves;
+    struct gr_writer flushes; // notes of the members' digests
     struct gr_infile in, spool;
     struct gr_backup_reader reader;
     struct gr_outfile out;
@@ -165,7 +173,7 @@ static int admit(
     }
     if (key->database == GR_DATABASE_NAMED) { // export-2
         number[SKIPPED]++;
-        return export->skips_buckets
+        return export->skips & SKIPS_BUCKETS
                    ? GR_EXIT_OK
                    : gr_report(GR_EXIT_ERROR,
                          "cannot export %s: Redis has no named buckets\n  Export a bucket with "
@@ -177,12 +185,24 @@ static int admit(
             "warning: database %u is used; Redis must be configured "
             "with more than its default of 16 databases",
             (unsigned)key->database);
+    uint32_t siblings = 0; // export-1
+    for (uint32_t i = 0; entry->type == GR_TYPE_STRING && i + 1 < entry->count; i++)
+        siblings += !gr_sibling_due(&entry->sibling[i], gr_target_now(&export->target));
+    bool has_metadata =
+        entry->type == GR_TYPE_STRING && entry->sibling[entry->count - 1].has_metadata;
+    if (siblings > 0 && !(export->skips & SKIPS_SIBLINGS))
+        return gr_report(GR_EXIT_ERROR,
+            "cannot export %s: Redis has no siblings\n  Resolve them, or keep only the value that GET "
+            "returns with --skip siblings.",
+            gr_report_key(entry->bucket, entry->key));
+    if (has_metadata && !(export->skips & SKIPS_METADATA))
+        return gr_report(GR_EXIT_ERROR,
+            "cannot export %s: Redis has no HTTP metadata\n  Export only the value with --skip metadata.",
+            gr_report_key(entry->bucket, entry->key));
     export->drops_parts = false;
     number[KEYS]++;
-    if (entry->type == GR_TYPE_STRING) { // export-1
-        number[SIBLINGS] += entry->count - 1;
-        number[METADATA] += entry->sibling[entry->count - 1].has_metadata;
-    }
+    number[SIBLINGS] += siblings;
+    number[METADATA] += has_metadata;
     return GR_EXIT_OK;
 }
 
@@ -222,6 +242,18 @@ static const char *why_incomplete(struct export *export)
                                         : gr_absent_too_many(&export->absent, &export->target);
 }
 
+// export-5. After the walk.
+static const char *judge(struct export *export)
+{
+    const char *why = why_incomplete(export);
+    if (export->options->from != NULL || why != NULL)
+        return why;
+    if (gr_moves_end_walk(&export->moves) > 0)
+        return "transactions have moved data between keys meanwhile; stop the writes, or make a backup and export it with --from";
+    why = gr_flushes_check(&export->target, &export->filter, gr_writer_bytes(&export->flushes));
+    return why != NULL ? why : gr_moves_why_incomplete(&export->moves);
+}
+
 static int save(struct export *export, uint64_t position)
 {
     if (export->out.part[0] == 0 || !gr_checkpoint_is_due(&export->state) ||
@@ -238,12 +270,16 @@ static int save(struct export *export, uint64_t position)
 
 static int read_cluster(struct export *export)
 {
-    struct gr_walk walk = {&export->target, &export->filter, {on_entry, export},
-        export->state.number[POSITION], &export->absent};
+    struct gr_walk walk = {.target = &export->target,
+        .filter = &export->filter,
+        .to = {on_entry, export},
+        .cursor = export->state.number[POSITION],
+        .absent = &export->absent};
     int code = GR_EXIT_OK;
     gr_absent_wait_for_hints(&export->absent, &export->target);
     while (code == GR_EXIT_OK && walk.cursor < GR_CURSOR_END) {
         code = gr_walk_page(&walk);
+        gr_moves_poll(&export->moves);
         code = code != GR_EXIT_OK ? code : save(export, walk.cursor);
         if (code == GR_EXIT_OK)
             gr_progress(gr_cursor_share(walk.cursor), export->state.number[KEYS]);
@@ -278,20 +314,33 @@ static int begin(struct export *export)
     // The checkpoint belongs to the file, so that any new export of that name discards it.
     bool resumes = gr_checkpoint_open(
         &export->state, "export", gr_hash64(GR_WORD(path != NULL ? path : ""), 0), options->resume);
-    char identity[GR_CHECKPOINT_TEXT_BYTES];
-    snprintf(identity, sizeof identity, "%llx",
-        (unsigned long long)gr_filter_hash(
-            &export->filter, gr_hash64(source, export->is_rdb + 2U * export->skips_buckets)));
+    // Its text has the identity of the export, the digest of the flushes, and the time of the first run.
+    char text[GR_CHECKPOINT_TEXT_BYTES];
+    enum { IDENTITY_BYTES = 17, DIGEST_BYTES = 17 };
+    snprintf(text, sizeof text, "%016" PRIx64 " %016" PRIx64 " %" PRIx64,
+        gr_filter_hash(&export->filter, gr_hash64(source, export->is_rdb + 2U * export->skips)),
+        options->from != NULL ? 0
+                              : gr_flushes_note(&export->target, &export->filter, &export->flushes),
+        (uint64_t)gr_target_now(&export->target).ms);
     free(path);
-    if (resumes && (strcmp(identity, export->state.text) != 0 || number[SIZE] > export->out.size))
+    const char *saved = export->state.text;
+    if (resumes && (strncmp(text, saved, IDENTITY_BYTES) != 0 || number[SIZE] > export->out.size))
         return gr_report(GR_EXIT_ERROR,
             "%s is from another export, or was truncated; omit --resume to replace it",
             export->out.part);
-    memcpy(export->state.text, identity, sizeof identity);
-    if (resumes)
+    if (resumes && strncmp(text, saved, IDENTITY_BYTES + DIGEST_BYTES) != 0)
+        resumes = gr_report(0, "a flush has run since the first run; starting from the beginning");
+    if (resumes && options->from == NULL &&
+        gr_moves_ran_since(&export->moves,
+            (struct gr_wall){strtoll(saved + IDENTITY_BYTES + DIGEST_BYTES, NULL, 16)}))
+        resumes = gr_report(0, GR_MOVES_START_AGAIN);
+    if (resumes) {
         gr_report(0, "resuming at %d %%", (int)(100 * gr_cursor_share(number[POSITION])));
-    else
+    } else {
         gr_checkpoint_remove(&export->state);
+        memset(export->state.number, 0, sizeof export->state.number);
+        memcpy(export->state.text, text, sizeof text);
+    }
     if (!resumes && export->is_rdb)
         gr_rdb_write_header(&export->buffer);
     gr_progress_begin("export", gr_cursor_share(number[POSITION]), number[KEYS]);
@@ -310,48 +359,56 @@ static int run(struct export *export)
     if (code == GR_EXIT_OK && export->is_rdb)
         gr_rdb_write_end(&export->buffer, number[CHECKSUM]);
     code = code != GR_EXIT_OK ? code : flush(export);
-    code = code != GR_EXIT_OK ? code : gr_outfile_commit(&export->out, "");
+    const char *why = code == GR_EXIT_OK ? judge(export) : NULL;
+    bool is_complete =
+        why == NULL && gr_backup_note(&export->reader.archive, "incomplete").data == NULL;
+    if (code == GR_EXIT_OK) // export-5
+        code = gr_outfile_commit(&export->out, is_complete ? "" : ".incomplete");
     if (code != GR_EXIT_OK)
         return code;
     gr_checkpoint_remove(&export->state);
     const struct gr_total totals[] = {{"exported", number[KEYS]}, {"expired", number[EXPIRED]},
         {"skipped", number[SKIPPED]}, {"dropped siblings", number[SIBLINGS]},
         {"dropped metadata", number[METADATA]}};
-    gr_report_totals(
-        export->options, gr_outfile_console(&export->out), "done", totals, GR_COUNT(totals));
+    gr_report_totals(export->options, gr_outfile_console(&export->out),
+        is_complete ? "done" : "incomplete", totals, GR_COUNT(totals));
     if (export->is_rdb)
         gr_report(0,
             "start Redis with `appendonly no`; otherwise it ignores an RDB file and starts empty");
-    const char *why = why_incomplete(export);
+    if (!is_complete && export->out.part[0] != 0)
+        gr_report(0, "the export was saved as %s.incomplete", export->out.path);
     if (why != NULL)
-        return gr_report(export->options->check ? GR_EXIT_ERROR : GR_EXIT_OK,
-            "warning: the export may lack acknowledged writes: %s", why);
+        return gr_report(
+            GR_EXIT_ERROR, "the export is incomplete and may lack acknowledged writes: %s", why);
     return gr_backup_verdict(&export->reader.archive);
 }
 
 static int open_source(struct export *export)
 {
     struct timespec now;
-    if (export->options->from == NULL)
-        return gr_target_open(&export->target, export->options);
+    if (export->options->from == NULL) {
+        int code = gr_target_open(&export->target, export->options);
+        if (code == GR_EXIT_OK)
+            gr_moves_open(&export->moves, &export->target, &export->filter);
+        return code;
+    }
     clock_gettime(CLOCK_REALTIME, &now);
     export->target.clock_ms = now.tv_sec * 1000 + now.tv_nsec / 1000000 - gr_report_now_ms();
     int code = gr_infile_open(&export->in, export->options->from);
-    return code != GR_EXIT_OK ? code : gr_backup_reader_open(&export->reader, &export->in);
+    return code != GR_EXIT_OK ? code : gr_backup_reader_index(&export->reader, &export->in);
 }
 
 int gr_verb_export(const struct gr_options *options, int argc, char **argv)
 {
     (void)argc;
-    struct export export = {
-        .options = options, .out.fd = -1, .skips_buckets = options->skip[0] != NULL};
-    struct gr_writer *buffers[] = {&export.buffer, &export.items, &export.list};
+    static const char *const kinds[] = {"bucket", "siblings", "metadata", NULL};
+    struct export export = {.options = options, .out.fd = -1};
+    struct gr_writer *buffers[] = {&export.buffer, &export.items, &export.list, &export.flushes};
     export.is_rdb = options->format == NULL || strcasecmp(options->format, "rdb") == 0;
     if (!export.is_rdb && strcasecmp(options->format, "resp") != 0)
         return gr_report(GR_EXIT_USAGE, "--format must be rdb or resp, not '%s'", options->format);
-    if (export.skips_buckets &&
-        (strcasecmp(options->skip[0], "bucket") != 0 || options->skip[1] != NULL))
-        return gr_report(GR_EXIT_USAGE, "the only kind that an export can skip is `bucket`");
+    if (gr_filter_skips(options, kinds, &export.skips) != GR_EXIT_OK)
+        return GR_EXIT_USAGE;
     for (size_t i = 0; i < GR_COUNT(buffers); i++)
         gr_writer_init(buffers[i], BUFFER_BYTES_MAX);
     int code = gr_filter_init(&export.filter, options);
@@ -360,7 +417,8 @@ int gr_verb_export(const struct gr_options *options, int argc, char **argv)
     code = code != GR_EXIT_OK ? code : run(&export);
     for (size_t i = 0; i < GR_COUNT(buffers); i++)
         gr_writer_deinit(buffers[i]);
-    gr_archive_deinit(&export.reader.archive);
+    gr_backup_reader_close(&export.reader);
+    gr_moves_close(&export.moves);
     gr_arena_deinit(&export.arena);
     gr_arena_deinit(&export.absent.arena);
     gr_target_close(&export.target);

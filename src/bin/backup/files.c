@@ -85,6 +85,16 @@ int gr_infile_append(struct gr_infile *in, struct gr_bytes bytes)
     return is_written ? GR_EXIT_OK : cannot_spool(in);
 }
 
+int gr_infile_spool(struct gr_infile *pipe, struct gr_infile *ret)
+{
+    uint8_t piece[64 << 10];
+    int code = gr_infile_temporary(ret, pipe->name);
+    for (size_t size;
+        code == GR_EXIT_OK && (size = pipe->input.read(pipe, piece, sizeof piece)) > 0;)
+        code = gr_infile_append(ret, gr_bytes(piece, size));
+    return code == GR_EXIT_OK && pipe->error != 0 ? gr_infile_refuse(pipe, "") : code;
+}
+
 int gr_infile_rewind(struct gr_infile *in)
 {
     in->at = 0;

@@ -26,6 +26,8 @@ int gr_infile_open(struct gr_infile *in, const char *path);
 // An empty temporary file that has no name in the file system.
 int gr_infile_temporary(struct gr_infile *in, const char *name);
 int gr_infile_append(struct gr_infile *in, struct gr_bytes bytes);
+// Stores the rest of a pipe in a temporary file, so that it can be read several times.
+int gr_infile_spool(struct gr_infile *pipe, struct gr_infile *ret);
 int gr_infile_rewind(struct gr_infile *in);
 void gr_infile_close(struct gr_infile *in);
 // For a reader that has failed for that reason, or because of a read error.

@@ -1,6 +1,7 @@
 // Selects the keys of a backup, restore, import or export, and the database that they go to.
 #include <inttypes.h>
 
+#include "api/text.h"
 #include "base/glob.h"
 #include "base/hash.h"
 #include "bin/backup/transfer.h"
@@ -53,6 +54,46 @@ bool gr_filter_accepts(const struct gr_filter *filter, struct gr_bytes bucket, s
 struct gr_bytes gr_filter_target(const struct gr_filter *filter, struct gr_bytes bucket)
 {
     return filter->into.size > 0 ? filter->into : bucket;
+}
+
+static int refuse_kind(const char *const *kinds, struct gr_bytes word)
+{
+    struct gr_writer names;
+    gr_writer_init(&names, 1024);
+    for (size_t i = 0; kinds[i] != NULL; i++)
+        gr_text_print(&names, "%s%s", i == 0 ? "" : kinds[i + 1] != NULL ? ", " : " or ", kinds[i]);
+    gr_report(0, "--skip takes %.*s, not '%.*s'", (int)names.size, (const char *)names.data,
+        GR_TEXT_SHOWN(word));
+    gr_writer_deinit(&names);
+    return GR_EXIT_USAGE;
+}
+
+int gr_filter_skips(const struct gr_options *options, const char *const *kinds, unsigned *ret)
+{
+    for (size_t i = 0; options->skip[i] != NULL; i++) {
+        for (struct gr_bytes rest = gr_bytes_text(options->skip[i]); rest.size > 0;) {
+            struct gr_bytes word = gr_text_strip(gr_text_cut(&rest, ','));
+            size_t kind = 0;
+            while (kinds[kind] != NULL && !gr_text_is(word, kinds[kind]))
+                kind++;
+            if (kinds[kind] == NULL)
+                return refuse_kind(kinds, word);
+            *ret |= 1U << kind;
+        }
+    }
+    return GR_EXIT_OK;
+}
+
+int gr_filter_refuse(const struct gr_filter *filter, const char *source)
+{
+    if (filter->match == NULL && filter->bucket.size == 0)
+        return gr_report(GR_EXIT_ERROR, "%s has no keys; check that it is the right one", source);
+    bool has_brackets = filter->match != NULL && strpbrk(filter->match, "[\\") != NULL;
+    return gr_report(GR_EXIT_ERROR,
+        "the options select no key of %s; check --match, --db and --bucket%s", source,
+        has_brackets
+            ? "\n  --match takes a glob. Put a backslash before a literal `[`, `*`, `?` or backslash."
+            : "");
 }
 
 uint64_t gr_filter_hash(const struct gr_filter *filter, uint64_t seed)

@@ -8,6 +8,7 @@
 //   loader-4  An entry that expires on its way replaces nothing, so a mirror deletes the old value.
 //   loader-5  A write of a strict key is limited, so its parts are sent singly, with at most GR_PART_BYTES or one
 //       element.
+//   loader-6  A key that is present is compared with its entry, unless --replace or --keep has decided (existing.c).
 //
 // Owns: one batch. Limits: BATCH_ENTRIES entries, or about BATCH_BYTES.
 #include "bin/backup/transfer.h"
@@ -25,12 +26,42 @@ void gr_loader_init(struct gr_loader *loader, struct gr_target *target)
     *loader = (struct gr_loader){
         .target = target, .queued = gr_hook_memory(NULL, BATCH_ENTRIES * sizeof *loader->queued)};
     gr_writer_init(&loader->entries, (size_t)PIECES_MAX * GR_VALUE_BYTES_MAX);
+    gr_existing_init(&loader->existing, target);
+}
+
+int gr_loader_prepare(struct gr_loader *loader)
+{
+    struct gr_target *target = loader->target;
+    const struct gr_options *options = target->options;
+    int up = 0;
+    if (options->replace && options->keep)
+        return gr_report(GR_EXIT_USAGE, "--replace and --keep exclude each other");
+    loader->is_dry = options->dry_run;
+    loader->compares = !options->replace && !options->keep && !options->follow;
+    for (int i = 0; i < target->member_count; i++)
+        up += target->member[i].up;
+    if (loader->is_dry && up < target->w) // a real run waits for them
+        return gr_report(GR_EXIT_QUORUM,
+            "writes need %d members, and %d are up. `gramme status` shows which nodes are down.",
+            (int)target->w, up);
+    return gr_target_permits(target, GR_WORDS(GR_WORD("GR.LOAD"), GR_WORD("NEW"), GR_WORD("")));
+}
+
+int gr_loader_verdict(const struct gr_loader *loader, const char *source)
+{
+    if (loader->totals.different > 0)
+        return gr_report(GR_EXIT_ERROR,
+            "keys that have another value in the cluster than in %s: %llu\n  --replace overwrites them. "
+            "--keep accepts the values of the cluster.",
+            source, (unsigned long long)loader->totals.different);
+    return loader->totals.refused > 0 ? GR_EXIT_ERROR : GR_EXIT_OK;
 }
 
 void gr_loader_deinit(struct gr_loader *loader)
 {
     gr_writer_deinit(&loader->entries);
     gr_arena_deinit(&loader->arena);
+    gr_existing_deinit(&loader->existing);
     loader->queued = gr_hook_memory(loader->queued, 0);
 }
 
@@ -38,6 +69,7 @@ static void refuse(struct gr_loader *loader, const struct gr_backup_entry *entry
 {
     loader->totals.refused++;
     loader->drops_parts = entry->has_more;
+    loader->compares_parts = false;
     gr_report(0, "refused %s: %s", gr_report_key(entry->bucket, entry->key), why);
 }
 
@@ -63,11 +95,25 @@ static void turn_into_delete(struct gr_loader *loader, struct gr_queued *queued)
     queued->size = loader->entries.size - queued->at;
 }
 
+// loader-6. A command can have several parts.
+static void remember_present(struct gr_loader *loader, const struct gr_queued *queued)
+{
+    struct gr_reader in = gr_reader_of(gr_bytes(loader->entries.data + queued->at, queued->size));
+    while (gr_reader_left(&in) > 0) {
+        struct gr_backup_entry entry;
+        gr_arena_clear(&loader->arena);
+        gr_assert(gr_backup_entry_read(&in, &loader->arena, &entry));
+        gr_existing_add(&loader->existing, &entry);
+    }
+    loader->compares_parts = queued->has_more;
+}
+
 static void count(struct gr_loader *loader, const struct gr_queued *queued, struct gr_bytes outcome)
 {
     struct gr_load_totals *totals = &loader->totals;
     bool is_present = gr_bytes_equal(outcome, GR_WORD("present"));
     loader->drops_parts = queued->has_more;
+    loader->compares_parts = false;
     if (gr_bytes_equal(outcome, GR_WORD("restored"))) {
         totals->written += !queued->has_more;
         loader->drops_parts = false;
@@ -77,6 +123,8 @@ static void count(struct gr_loader *loader, const struct gr_queued *queued, stru
         totals->expired++;
     } else if (is_present && !queued->continues) {
         totals->present++;
+        if (loader->compares)
+            remember_present(loader, queued);
     } else {
         struct gr_backup_entry entry = entry_of(loader, queued);
         refuse(loader, &entry,
@@ -142,7 +190,7 @@ int gr_loader_flush(struct gr_loader *loader)
             return code;
     }
     gr_writer_clear(&loader->entries);
-    return GR_EXIT_OK;
+    return gr_existing_compare(&loader->existing, &loader->totals.different);
 }
 
 void gr_loader_discard(struct gr_loader *loader)
@@ -169,6 +217,8 @@ static int add_entry(struct gr_loader *loader, const struct gr_backup_entry *ent
 {
     bool is_part = entry->continues || entry->has_more, joins = fits_last(loader, entry);
     int code = is_part && !joins ? gr_loader_flush(loader) : GR_EXIT_OK; // loader-2
+    if (code == GR_EXIT_OK && entry->continues && loader->compares_parts)
+        gr_existing_add(&loader->existing, entry);
     if (code != GR_EXIT_OK || (entry->continues && loader->drops_parts))
         return code;
     const char *why = gr_target_refuses(loader->target, entry);
@@ -190,9 +240,20 @@ static int add_entry(struct gr_loader *loader, const struct gr_backup_entry *ent
     return !entry->has_more && (is_part || is_full) ? gr_loader_flush(loader) : GR_EXIT_OK;
 }
 
+// loader-6.
+static int add_dry(struct gr_loader *loader, const struct gr_backup_entry *entry)
+{
+    if (loader->compares && entry->type != GR_TYPE_NONE)
+        gr_existing_add(&loader->existing, entry);
+    return loader->existing.keys.order.count >= BATCH_ENTRIES ? gr_loader_flush(loader)
+                                                              : GR_EXIT_OK;
+}
+
 // loader-5.
 int gr_loader_add(struct gr_loader *loader, const struct gr_backup_entry *entry, bool replaces)
 {
+    if (loader->is_dry)
+        return add_dry(loader, entry);
     if (!gr_type_is_collection(entry->type) || !gr_target_is_strict(loader->target, entry))
         return add_entry(loader, entry, replaces);
     struct gr_backup_entry part = *entry;

@@ -54,6 +54,12 @@ bool gr_pipe_connect(struct gr_pipe *pipe)
     gr_write_bytes(&pipe->out, gr_writer_bytes(&pipe->client->login));
     if (pipe->out.size > 0 && take_answer(pipe) == NULL)
         gr_pipe_disconnect(pipe);
+    if (gr_pipe_is_connected(pipe) &&
+        pipe->name != NULL) { // unlike CLIENT, HELLO needs no permission
+        gr_pipe_add(pipe,
+            GR_WORDS(GR_WORD("HELLO"), GR_WORD("2"), GR_WORD("SETNAME"), GR_WORD(pipe->name)));
+        (void)take_answer(pipe); // the next command reports a missing login
+    }
     return gr_pipe_is_connected(pipe);
 }
 

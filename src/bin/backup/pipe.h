@@ -8,7 +8,8 @@
 struct gr_pipe {
     struct gramme *client;
     struct gr_writer out, in;
-    size_t taken; // of `in`
+    size_t taken;     // of `in`
+    const char *name; // that each new connection gives itself; borrowed; may be NULL
 };
 
 // It owns the client from now on.

@@ -4,6 +4,7 @@
 //       reply timeout. Only commands that can be repeated are sent this way.
 //   target-2  After such a failure the next member is used, if it belongs to the same cluster.
 #include <poll.h>
+#include <unistd.h>
 
 #include "bin/backup/transfer.h"
 #include "core/data/ballot.h"
@@ -23,9 +24,11 @@ static void use_node(struct gr_target *target, const char *address)
     for (int i = 0; i < GR_TARGET_LANES; i++) {
         gr_pipe_deinit(&target->lane[i]);
         gr_pipe_init(&target->lane[i], gr_ask_open_at(&options, address));
+        target->lane[i].name = target->client_name;
     }
     gr_pipe_deinit(&target->pages);
     gr_pipe_init(&target->pages, gr_ask_open_at(&options, address));
+    target->pages.name = target->client_name;
     target->requested = GR_CURSOR_END;
 }
 
@@ -60,6 +63,8 @@ int gr_target_open(struct gr_target *target, const struct gr_options *options)
     *target = (struct gr_target){.options = options,
         .member = gr_hook_memory(NULL, GR_MEMBERS_MAX * sizeof *target->member),
         .patience_ms = 2 * (options->timeout_ms > 0 ? options->timeout_ms : REPLY_MS)};
+    snprintf(target->client_name, sizeof target->client_name, "gramme-%s-%d", options->verb,
+        (int)getpid());
     int code = gr_ask_cluster(options, target->member, GR_MEMBERS_MAX, &target->member_count);
     if (code != GR_EXIT_OK)
         return code;
@@ -136,6 +141,19 @@ int gr_target_call(struct gr_target *target, const struct gr_bytes *word, size_t
 {
     while ((*ret = gr_pipe_call(&target->lane[0], word, count)) == NULL) {
         int code = gr_target_recover(target, &target->lane[0]);
+        if (code != GR_EXIT_OK)
+            return code;
+    }
+    target->failing_since_ms = 0;
+    return GR_EXIT_OK;
+}
+
+int gr_target_permits(struct gr_target *target, const struct gr_bytes *word, size_t count)
+{
+    struct gr_pipe *lane = &target->lane[0];
+    while (gr_pipe_call(lane, word, count) == NULL &&
+           strcmp(gramme_error_word(lane->client), "ERR") != 0) {
+        int code = gr_target_recover(target, lane);
         if (code != GR_EXIT_OK)
             return code;
     }

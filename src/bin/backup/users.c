@@ -102,7 +102,10 @@ static void set_user(struct restore *restore, const struct user *user, bool exis
         snprintf(rule, HASH_RULE_BYTES, "#argon2id:%.*s", GR_TEXT_SHOWN(user->hashes.word[i]));
         word[count++] = GR_WORD(rule);
     }
-    if (gr_target_call(restore->target, word, count, &reply) != GR_EXIT_OK) {
+    if (restore->target->options->dry_run) {
+        gr_report(0, "would restore the user '%s'%s", shown,
+            restore->has_passwords ? "" : " without passwords");
+    } else if (gr_target_call(restore->target, word, count, &reply) != GR_EXIT_OK) {
         restore->refused++;
         gr_report(0, "refused the user '%s'", shown);
     } else if (restore->has_passwords) {
@@ -156,6 +159,14 @@ static int restore_user(struct restore *restore, const struct user *saved)
     if (code == GR_EXIT_OK)
         set_user(restore, saved, false);
     return code;
+}
+
+int gr_users_check(struct gr_target *target)
+{
+    const struct gr_reply *list = NULL;
+    int code = gr_target_permits(
+        target, GR_WORDS(GR_WORD("ACL"), GR_WORD("SETUSER"), GR_WORD("default"), GR_WORD("?")));
+    return code != GR_EXIT_OK ? code : list_users(target, &list);
 }
 
 int gr_users_restore(struct gr_target *target, const struct gr_archive *archive, uint64_t *refused)

@@ -1,7 +1,7 @@
 // gramme backup verify: checks a backup file, and optionally compares it with a cluster.
 //
 // The file and the cluster are both read in the order of cursors. A key is remembered with its digests
-// until both have passed its cursor.
+// until both have passed its cursor. A key with an amendment is remembered until the end.
 #include <inttypes.h>
 #include <time.h>
 
@@ -18,7 +18,7 @@ struct verify {
     struct gr_target target;
     struct gr_backup_reader reader;
     struct gr_walk walk;
-    struct gr_keyset keys;
+    struct gr_keyset keys, amended;
     struct gr_arena arena;
     struct gr_total total[5];
 };
@@ -27,7 +27,10 @@ static int remember(struct verify *verify, enum side side, const struct gr_backu
 {
     if (gr_backup_entry_is_expired(entry, gr_target_now(&verify->target)))
         return GR_EXIT_OK;
-    struct gr_keyset_item *item = gr_keyset_add(&verify->keys, entry->bucket, entry->key);
+    struct gr_key key = gr_key_make(entry->bucket, entry->key);
+    bool is_amended = gr_keyset_find(&verify->reader.amended, &key) != NULL;
+    struct gr_keyset_item *item =
+        gr_keyset_add(is_amended ? &verify->amended : &verify->keys, entry->bucket, entry->key);
     item->number[side] += gr_backup_entry_digest(entry);
     item->flags |= (uint8_t)(1U << side);
     return GR_EXIT_OK;
@@ -43,11 +46,11 @@ static int on_cluster_entry(void *host, const struct gr_backup_entry *entry)
     return remember(host, IN_CLUSTER, entry);
 }
 
-static void judge_below(struct verify *verify, gr_cursor end)
+static void judge_below(struct verify *verify, struct gr_keyset *keys, gr_cursor end)
 {
-    struct gr_keyset_item *item = gr_keyset_next(&verify->keys, NULL);
+    struct gr_keyset_item *item = gr_keyset_next(keys, NULL);
     for (struct gr_keyset_item *next; item != NULL; item = next) {
-        next = gr_keyset_next(&verify->keys, item);
+        next = gr_keyset_next(keys, item);
         if (gr_cursor_of(item->key.slot, item->key.hash) >= end)
             continue;
         struct gr_total *total = &verify->total[2 + item->flags - 1];
@@ -57,7 +60,7 @@ static void judge_below(struct verify *verify, gr_cursor end)
             fprintf(verify->options->output == GR_OUTPUT_JSON ? stderr : stdout, "%s %s\n",
                 total->name, gr_report_key(item->key.bucket, item->key.key));
         }
-        gr_keyset_remove(&verify->keys, item);
+        gr_keyset_remove(keys, item);
     }
 }
 
@@ -70,8 +73,8 @@ static int open_cluster(struct verify *verify)
     if (match.data != NULL)
         verify->filter.match =
             memcpy(gr_arena_take_zero(&verify->arena, match.size + 1), match.data, match.size);
-    verify->walk =
-        (struct gr_walk){&verify->target, &verify->filter, {on_cluster_entry, verify}, 0, NULL};
+    verify->walk = (struct gr_walk){
+        .target = &verify->target, .filter = &verify->filter, .to = {on_cluster_entry, verify}};
     return gr_target_open(&verify->target, verify->options);
 }
 
@@ -101,14 +104,15 @@ static int run(struct verify *verify)
         code = gr_backup_reader_next(&verify->reader, &verify->filter, compares ? &to : NULL);
         while (code == GR_EXIT_OK && compares && verify->walk.cursor < archive->cursor &&
                (code = gr_walk_page(&verify->walk)) == GR_EXIT_OK)
-            judge_below(verify, GR_MIN(verify->walk.cursor, archive->cursor));
+            judge_below(verify, &verify->keys, GR_MIN(verify->walk.cursor, archive->cursor));
         if (code == GR_EXIT_OK && compares)
-            judge_below(verify, archive->cursor);
+            judge_below(verify, &verify->keys, archive->cursor);
         if (code == GR_EXIT_OK)
             gr_progress(gr_cursor_share(archive->cursor), archive->keys);
     }
     if (code != GR_EXIT_OK)
         return code;
+    judge_below(verify, &verify->amended, GR_CURSOR_END);
     struct gr_total *total = verify->total;
     bool differs =
         total[2 + MISSING].count + total[2 + EXTRA].count + total[2 + DIFFERENT].count > 0;
@@ -127,9 +131,12 @@ int gr_verb_backup_verify(const struct gr_options *options, int argc, char **arg
         .total = {{"keys", 0}, {"bytes", 0}, {"missing", 0}, {"extra", 0}, {"different", 0}}};
     struct gr_infile in;
     int code = gr_infile_open(&in, argv[0]);
-    code = code != GR_EXIT_OK ? code : gr_backup_reader_open(&verify.reader, &in);
+    if (code == GR_EXIT_OK)
+        code = (options->against_cluster ? gr_backup_reader_index : gr_backup_reader_open)(
+            &verify.reader, &in);
     code = code != GR_EXIT_OK ? code : run(&verify);
-    gr_archive_deinit(&verify.reader.archive);
+    gr_backup_reader_close(&verify.reader);
+    gr_keyset_clear(&verify.amended);
     gr_keyset_clear(&verify.keys);
     gr_arena_deinit(&verify.arena);
     gr_target_close(&verify.target);

@@ -14,12 +14,11 @@
 #include "bin/backup/transfer.h"
 #include "core/data/pages.h"
 
-// One call of gr_walk_page.
+// One call of gr_walk_page or gr_walk_keys.
 struct step {
     struct gr_walk *walk;
     struct gr_arena arena, scratch;
     struct gr_parts parts;
-    int64_t replicas, bandwidth;
 };
 
 static int malformed(void)
@@ -40,9 +39,9 @@ static void wait_for_bandwidth(struct gr_target *target)
 
 static void count_traffic(const struct step *step, const struct gr_reply *data)
 {
-    if (step->bandwidth > 0)
+    if (step->walk->bandwidth > 0)
         step->walk->target->next_read_us +=
-            (int64_t)data->text.size * step->replicas * 1000000 / step->bandwidth;
+            (int64_t)data->text.size * step->walk->replicas * 1000000 / step->walk->bandwidth;
 }
 
 // It ends the previous reply. A failure is reported when the page is received.
@@ -103,8 +102,8 @@ static int ask_page(struct step *step, gr_cursor cursor, const struct gr_reply *
         return malformed();
     for (uint32_t i = 0; i < absent->count && walk->absent != NULL; i++)
         gr_absent_add(walk->absent, absent->value[i].text);
-    step->replicas = gr_reply_number(*ret, "replicas");
-    step->bandwidth = gr_reply_number(*ret, "bandwidth");
+    step->walk->replicas = gr_reply_number(*ret, "replicas");
+    step->walk->bandwidth = gr_reply_number(*ret, "bandwidth");
     count_traffic(step, gr_reply_field(*ret, "entries"));
     return GR_EXIT_OK;
 }
@@ -119,7 +118,7 @@ static int ask_key(struct step *step, const struct gr_key *key, uint32_t page,
     for (int64_t failing_since_ms = 0;;) {
         char digits[2][GR_DECIMAL_BYTES];
         const struct gr_bytes word[] = {GR_WORD("GR.DUMP"), GR_WORD("KEY"), key->bucket, key->key,
-            gr_bytes(digits[0], gr_decimal(step->replicas, digits[0])),
+            gr_bytes(digits[0], gr_decimal(step->walk->replicas, digits[0])),
             gr_bytes(digits[1], gr_decimal(page, digits[1]))};
         reply = gr_pipe_call(&target->lane[0], word, GR_COUNT(word) - (page == GR_PAGES));
         if (reply != NULL)
@@ -209,6 +208,46 @@ static int read_page(struct step *step, const struct gr_reply *page, gr_cursor n
     return code;
 }
 
+static void end_step(struct step *step)
+{
+    gr_parts_deinit(&step->parts);
+    gr_arena_deinit(&step->arena);
+    gr_arena_deinit(&step->scratch);
+}
+
+// The keys are requested together. One that fails, or is paged, is then read alone.
+int gr_walk_keys(struct gr_walk *walk, const struct gr_key *key, uint32_t count)
+{
+    struct step step = {.walk = walk, .parts.to = walk->to};
+    struct gr_pipe *pipe = &walk->target->lane[1];
+    bool *is_read = gr_arena_take_zero(&step.arena, count + 1);
+    char digits[GR_DECIMAL_BYTES];
+    struct gr_bytes replicas = gr_bytes(digits, gr_decimal(walk->replicas, digits));
+    int code = GR_EXIT_OK;
+    wait_for_bandwidth(walk->target);
+    (void)gr_pipe_connect(pipe);
+    for (uint32_t i = 0; i < count; i++)
+        gr_pipe_add(pipe,
+            GR_WORDS(GR_WORD("GR.DUMP"), GR_WORD("KEY"), key[i].bucket, key[i].key, replicas));
+    (void)gr_pipe_flush(pipe);
+    for (uint32_t i = 0; i < count && code == GR_EXIT_OK; i++) {
+        const struct gr_reply *reply = gr_pipe_reply(pipe);
+        is_read[i] = reply != NULL && reply->type == GR_REPLY_BULK;
+        if (!is_read[i])
+            continue;
+        struct gr_backup_entry entry;
+        struct gr_reader in = gr_reader_of(reply->text);
+        count_traffic(&step, reply);
+        gr_arena_clear(&step.scratch);
+        code = gr_backup_entry_read(&in, &step.scratch, &entry) ? visit(&step, &entry, true)
+                                                                : malformed();
+    }
+    for (uint32_t i = 0; i < count && code == GR_EXIT_OK; i++)
+        code = is_read[i] ? GR_EXIT_OK : read_large(&step, &key[i]);
+    end_step(&step);
+    return code;
+}
+
 int gr_walk_page(struct gr_walk *walk)
 {
     struct step step = {.walk = walk, .parts.to = walk->to};
@@ -222,8 +261,6 @@ int gr_walk_page(struct gr_walk *walk)
         next > walk->cursor && next <= GR_CURSOR_END ? read_page(&step, page, next) : malformed();
     if (code == GR_EXIT_OK)
         walk->cursor = next;
-    gr_parts_deinit(&step.parts);
-    gr_arena_deinit(&step.arena);
-    gr_arena_deinit(&step.scratch);
+    end_step(&step);
     return code;
 }

@@ -1,23 +1,12 @@
 // gramme import: chooses between a file, one copy of a live Redis, following it, the cut-over and a comparison.
 #include "bin/import/verify.h"
 
-// importer-2. A pipe can be read only once, so it is stored first.
-static int spool(struct gr_infile *pipe, struct gr_infile *ret)
-{
-    uint8_t piece[64 << 10];
-    int code = gr_infile_temporary(ret, pipe->name);
-    for (size_t size;
-        code == GR_EXIT_OK && (size = pipe->input.read(pipe, piece, sizeof piece)) > 0;)
-        code = gr_infile_append(ret, gr_bytes(piece, size));
-    return code == GR_EXIT_OK && pipe->error != 0 ? gr_infile_refuse(pipe, "") : code;
-}
-
 static int import_file(struct gr_importer *importer, const char *path)
 {
     struct gr_infile in, copy = {0};
     int code = gr_infile_open(&in, path);
     if (code == GR_EXIT_OK && in.size == 0)
-        code = spool(&in, &copy);
+        code = gr_infile_spool(&in, &copy); // importer-2
     if (code == GR_EXIT_OK)
         code = gr_importer_load_file(importer, in.size > 0 ? &in : &copy, true);
     gr_infile_close(&in);
@@ -95,6 +84,8 @@ int gr_verb_import(const struct gr_options *options, int argc, char **argv)
             GR_EXIT_USAGE, "--follow, --scan and --finish need a redis:// or rediss:// URL");
     if (options->follow + options->dry_run + options->finish > 1)
         return gr_report(GR_EXIT_USAGE, "--follow, --dry-run and --finish exclude each other");
+    if (options->keep && (options->follow || options->finish || options->verify))
+        return gr_report(GR_EXIT_USAGE, "--keep excludes --follow, --finish and --verify");
     if (options->verify && (!is_live || options->follow || options->dry_run || options->finish ||
                                options->replace || options->resume))
         return gr_report(GR_EXIT_USAGE,

@@ -20,6 +20,7 @@ struct gr_importer {
     uint64_t source; // restore-5
     uint64_t keys;   // that the sink has got in this pass
     uint64_t skipped, stopped, expired, hyperloglogs;
+    bool has_selected; // the filter has accepted a key
     struct gr_keyset reported;
     // databases.c
     struct gr_checkpoint filled; // its numbers have a bit for each database of the cluster
@@ -60,7 +61,7 @@ static inline struct gr_walk gr_importer_walk(
     *filter =
         (struct gr_filter){.bucket = gr_filter_target(&importer->filter, importer->filter.bucket),
             .match = importer->filter.match};
-    return (struct gr_walk){&importer->target, filter, to, 0, NULL};
+    return (struct gr_walk){.target = &importer->target, .filter = filter, .to = to};
 }
 void gr_importer_warn_of_eviction(void);
 // Prints the summary. `code` is the outcome so far.

@@ -4,6 +4,7 @@
 //       names its kind. Keys outside the filter and expired keys have no obstacle.
 //   importer-2  A file is read twice. The first pass verifies it and finds all obstacles, so nothing is
 //       written if the import would stop, and no part of a skipped key is written.
+//   importer-3  A dry run passes its entries to the loader, which only compares them with the cluster.
 #include <strings.h>
 #include <sys/random.h>
 
@@ -13,7 +14,7 @@
 #include "bin/output.h"
 #include "core/data/score.h"
 
-enum { STOPS_SHOWN = 20, REPORTED_BYTES_MAX = 8 << 20 };
+enum { STOPS_SHOWN = 20, REPORTED_BYTES_MAX = 8 << 20, SKIPS_AOF = 1 << GR_OBSTACLE_COUNT };
 
 static const struct {
     const char *name, *why;
@@ -86,6 +87,12 @@ static bool had_obstacle(struct gr_importer *importer)
 
 // ---- the sink --------------------------------------------------------------------------------
 
+// importer-3.
+static bool makes_entries(const struct gr_importer *importer)
+{
+    return !importer->only_checks || (importer->loader.is_dry && importer->loader.compares);
+}
+
 static int load(void *host, const struct gr_backup_entry *entry)
 {
     struct gr_importer *importer = host;
@@ -120,6 +127,7 @@ static bool on_begin(void *host, const struct gr_rdb_key *key)
     importer->bucket = gr_database_bucket(key->database, importer->room);
     importer->is_wanted = !had_obstacle(importer) && importer->keys > importer->resumed &&
                           gr_filter_accepts(&importer->filter, importer->bucket, key->name);
+    importer->has_selected |= gr_filter_accepts(&importer->filter, importer->bucket, key->name);
     importer->is_expired = key->expires.ms != 0 && key->expires.ms <= now.ms;
     importer->head =
         (struct gr_backup_entry){.bucket = gr_filter_target(&importer->filter, importer->bucket),
@@ -173,7 +181,7 @@ static bool on_item(void *host, const struct gr_item *given)
     check_item(importer, &item);
     if (entry.type == GR_TYPE_STRING && (importer->only_checks || importer->in == NULL))
         importer->hyperloglogs += item.value.size >= 16 && memcmp(item.value.data, "HYLL", 4) == 0;
-    if (importer->only_checks || importer->obstacle != GR_OBSTACLE_NONE)
+    if (!makes_entries(importer) || importer->obstacle != GR_OBSTACLE_NONE)
         return true;
     struct gr_sibling sibling = {
         .origin = entry.origin, .expires = entry.expires, .value = item.value};
@@ -192,6 +200,7 @@ static int discard_parts(struct gr_importer *importer)
     if (!importer->parts.entry.continues)
         return GR_EXIT_OK;
     int code = gr_loader_flush(&importer->loader); // its reply says whether the parts were taken
+    gr_existing_end_key(&importer->loader.existing);
     return code == GR_EXIT_OK && !importer->loader.drops_parts && !importer->loader.mirrors
                ? gr_loader_add(&importer->loader, &none, true)
                : code;
@@ -219,7 +228,7 @@ static bool on_end(void *host, enum gr_obstacle found)
             !report(importer, obstacle, gr_report_key(importer->bucket, shown), why))
             return false;
     }
-    if (importer->only_checks)
+    if (!makes_entries(importer))
         return true;
     bool is_collection = gr_type_is_collection(importer->head.type);
     if (importer->is_expired || obstacle != GR_OBSTACLE_NONE || importer->count == 0)
@@ -264,10 +273,12 @@ static int check_file(
         return gr_report(GR_EXIT_ERROR,
             "nothing of %s was loaded (keys and libraries that cannot be imported: %llu)", in->name,
             (unsigned long long)importer->stopped);
-    if (code == GR_EXIT_OK && ret->is_aof_base)
-        gr_report(0,
-            "warning: %s is the base of an append-only file, and lacks the writes since its last rewrite; import the running server, or a file from SAVE",
+    if (code == GR_EXIT_OK && ret->is_aof_base && !(importer->skips & SKIPS_AOF))
+        return gr_report(GR_EXIT_ERROR,
+            "%s is the base of an append-only file, and lacks the writes since its last rewrite\n  "
+            "Import the running server, or a file from SAVE. --skip aof leaves those writes out.",
             in->name);
+    code = code != GR_EXIT_OK ? code : gr_loader_flush(&importer->loader); // importer-3
     if (code == GR_EXIT_OK && !ret->is_checked)
         gr_report(0, "warning: %s has no checksum, so corruption may go unnoticed", in->name);
     return code;
@@ -284,8 +295,8 @@ int gr_importer_load_file(struct gr_importer *importer, struct gr_infile *in, bo
     if (code != GR_EXIT_OK || options->dry_run)
         return code;
     uint64_t own_source = importer->source;
-    uint64_t identity =
-        gr_hash64(GR_WORD(importer->target.id), outcome.checksum + options->replace);
+    uint64_t identity = gr_hash64(GR_WORD(importer->target.id),
+        outcome.checksum + options->replace + (uint64_t)2 * options->keep);
     importer->source = outcome.checksum;
     importer->checkpoint = may_resume ? &checkpoint : NULL;
     if (may_resume && gr_checkpoint_open(&checkpoint, "import",
@@ -308,20 +319,15 @@ int gr_importer_load_file(struct gr_importer *importer, struct gr_infile *in, bo
 
 // ---- beginning and end -----------------------------------------------------------------------
 
-static int read_skips(struct gr_importer *importer, const char *list)
+// The kinds are the obstacles in their order, and then the one of SKIPS_AOF.
+static int read_skips(struct gr_importer *importer)
 {
-    for (struct gr_bytes rest = gr_bytes_text(list); rest.size > 0;) {
-        struct gr_bytes word = gr_text_strip(gr_text_cut(&rest, ','));
-        enum gr_obstacle kind = GR_OBSTACLE_NONE + 1;
-        while (kind < GR_OBSTACLE_COUNT && !gr_text_is(word, obstacles[kind].name))
-            kind++;
-        if (kind == GR_OBSTACLE_COUNT)
-            return gr_report(GR_EXIT_USAGE,
-                "--skip takes stream, module, function, field-ttl, empty-key or limit, not '%.*s'",
-                GR_TEXT_SHOWN(word));
-        importer->skips |= 1U << kind;
-    }
-    return GR_EXIT_OK;
+    const char *kinds[GR_OBSTACLE_COUNT + 1] = {[GR_OBSTACLE_COUNT - 1] = "aof"};
+    for (int kind = GR_OBSTACLE_NONE + 1; kind < GR_OBSTACLE_COUNT; kind++)
+        kinds[kind - 1] = obstacles[kind].name;
+    int code = gr_filter_skips(importer->options, kinds, &importer->skips);
+    importer->skips <<= 1;
+    return code;
 }
 
 int gr_importer_open(struct gr_importer *importer, const struct gr_options *options)
@@ -334,9 +340,11 @@ int gr_importer_open(struct gr_importer *importer, const struct gr_options *opti
     gr_writer_init(&importer->obstacles, SIZE_MAX / 2);
     gr_assert(getrandom(&importer->source, sizeof importer->source, 0) == sizeof importer->source);
     int code = gr_filter_init(&importer->filter, options);
-    for (size_t i = 0; code == GR_EXIT_OK && options->skip[i] != NULL; i++)
-        code = read_skips(importer, options->skip[i]);
-    return code != GR_EXIT_OK ? code : gr_target_open(&importer->target, options);
+    code = code != GR_EXIT_OK ? code : read_skips(importer);
+    code = code != GR_EXIT_OK ? code : gr_target_open(&importer->target, options);
+    return code != GR_EXIT_OK || options->verify || options->finish
+               ? code
+               : gr_loader_prepare(&importer->loader);
 }
 
 void gr_importer_close(struct gr_importer *importer)
@@ -354,17 +362,24 @@ int gr_importer_report(const struct gr_importer *importer, int code)
     const struct gr_total totals[] = {{"imported", done->written},
         importer->options->follow ? (struct gr_total){"deleted", done->deleted}
                                   : (struct gr_total){"present", done->present},
-        {"expired", done->expired}, {"skipped", importer->skipped}, {"refused", done->refused}};
+        {"expired", done->expired}, {"skipped", importer->skipped}, {"refused", done->refused},
+        {"different", done->different}};
     const struct gr_total checked[] = {{"checked", importer->keys}, {"expired", importer->expired},
-        {"skipped", importer->skipped}};
+        {"skipped", importer->skipped}, {"different", done->different}};
+    const struct gr_options *options = importer->options;
+    size_t unknown = !importer->loader.compares;
+    bool has_filter = options->match != NULL || options->db != NULL;
+    if (code == GR_EXIT_OK && has_filter && !options->follow && !importer->has_selected)
+        return gr_filter_refuse(&importer->filter, "the source");
     if (importer->hyperloglogs > 0)
         gr_report(0,
             "warning: HyperLogLogs are loaded as strings, and Gramme has no PFADD or PFCOUNT (%llu found)",
             (unsigned long long)importer->hyperloglogs);
     if (importer->options->dry_run && code == GR_EXIT_OK)
-        gr_report_totals(importer->options, stdout, "dry run", checked, GR_COUNT(checked));
+        gr_report_totals(
+            importer->options, stdout, "dry run", checked, GR_COUNT(checked) - unknown);
     else if (code == GR_EXIT_OK || done->written > 0)
         gr_report_totals(importer->options, stdout, code == GR_EXIT_OK ? "done" : "stopped", totals,
-            GR_COUNT(totals));
-    return code == GR_EXIT_OK && done->refused > 0 ? GR_EXIT_ERROR : code;
+            GR_COUNT(totals) - unknown);
+    return code != GR_EXIT_OK ? code : gr_loader_verdict(&importer->loader, "the source");
 }

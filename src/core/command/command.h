@@ -258,6 +258,10 @@ bool gr_transaction_has_failed(struct gr_node *node, uint64_t id);
 void gr_transaction_on_unreachable(struct gr_node *node, struct gr_call *call, uint16_t peer);
 void gr_transaction_timer(struct gr_node *node, struct gr_call *call);
 void gr_transactions_deinit(struct gr_node *node);
+// Answers a GR_OP_MOVES (moves.c).
+void gr_moves_request(
+    struct gr_node *node, const struct gr_asker *asker, const struct gr_request *request);
+void gr_moves_deinit(struct gr_node *node); // after all transactions have ended
 // The transaction's write with this number has more acknowledgements.
 void gr_commit_acked(
     struct gr_node *node, uint64_t transaction, uint64_t write, uint8_t acks, uint8_t durable);

@@ -35,6 +35,7 @@ enum {
 void gr_commit_begin(struct gr_node *node, struct gr_transaction *tx, enum gr_round round)
 {
     gr_assert(tx->loading == 0 && tx->round == GR_ROUND_NONE && tx->in_flight == 0); // commit-1
+    gr_moves_on_write(node, tx);
     tx->round = round;
     tx->next_clean = 0;
     tx->sends_last = false;

@@ -106,6 +106,9 @@ void gr_request_start(struct gr_node *node, const struct gr_request *request)
     case GR_OP_DUMP:
         gr_dump_start(node, request);
         break;
+    case GR_OP_MOVES:
+        gr_moves_request(node, &asker, request);
+        break;
     case GR_OP_FLUSH:
         gr_flush_start(node, &asker, request);
         break;

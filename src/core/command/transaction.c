@@ -431,6 +431,7 @@ static void free_state(struct gr_node *node, struct gr_transaction *tx)
     while (tx->barriers.count > 0)
         free_step(node, &tx->barriers, first_step(&tx->barriers));
     tx->ended = true;
+    gr_moves_on_end(node, tx);
     gr_transaction_forget_keys(node, tx);
     gr_assert(tx->weight == 0);
     tx->key = gr_hook_memory(tx->key, 0);
@@ -526,7 +527,7 @@ static void forget_state(struct gr_node *node, struct gr_transaction *tx, struct
 // transaction_limits-3.
 static void begin_round(struct gr_node *node, struct gr_transaction *tx, enum gr_round round)
 {
-    enum gr_err err = gr_transaction_check_sizes(tx);
+    enum gr_err err = gr_moves_are_held(node, tx) ? GR_ERR_RESTART : gr_transaction_check_sizes(tx);
     if (err == GR_OK && tx->has_strict)
         err = gr_strict_link_parts(node, tx);
     if (err == GR_OK)
@@ -541,6 +542,10 @@ static void start_alone(struct gr_node *node, struct gr_transaction *tx, struct 
     struct gr_request *request = &step->request;
     struct gr_used_key *used =
         writes_key(request) ? gr_transaction_find_key(tx, &request->key) : NULL;
+    if (writes_key(request)) {
+        gr_moves_note(node, tx, used, request);
+        gr_moves_on_write(node, tx);
+    }
     if (used != NULL)
         forget_state(node, tx, used);
     for (uint32_t i = 0; request->op == GR_OP_FLUSH && i < tx->key_count; i++)

@@ -100,6 +100,7 @@ struct gr_used_key {
     bool was_read;                  // a command has replied from this copy (decide-5)
     bool counts;                    // the draft has increments
     bool last;                      // commit-6
+    uint8_t move_unit, move_roles;  // with which moves.c has last logged it
     struct gr_request_id id;        // of its last change
     uint32_t write; // number of its commit in flight, from 1; 0: that writes nothing
     size_t write_bytes;
@@ -121,6 +122,20 @@ enum gr_round {
     GR_ROUND_NONE,
     GR_ROUND_KEEP,    // write the changed keys, and keep all locks
     GR_ROUND_RELEASE, // write the changed keys, and release all locks
+};
+
+// What moves.c knows of a transaction.
+struct gr_transaction_moves {
+    struct gr_list keys; // of struct gr_moved_key, while the node logs moves
+    size_t bytes;        // of those
+    bool has_changes, has_overflowed;
+    bool has_move;   // in an earlier unit
+    bool is_writing; // it counts in node->moves.writing
+    // The current unit.
+    uint8_t unit, roles;
+    bool has_several;   // keys with a role
+    uint32_t unit_keys; // at the end of `keys`
+    uint64_t last_hash; // of a key with a role
 };
 
 struct gr_transaction {
@@ -146,6 +161,7 @@ struct gr_transaction {
     struct gr_list barriers;          // steps that wait until no other is in progress
     uint32_t locked, loading, queued; // keys, keys, and steps of keys
     enum gr_round wanted;             // before any further step
+    struct gr_transaction_moves moves;
     // commit.c
     enum gr_round round; // in progress
     bool ordered, paced;
@@ -301,6 +317,17 @@ void gr_strict_on_grant(struct gr_node *node, struct gr_transaction *tx, struct 
 // True: the next changed key is sent now. NULL stands for the unchanged keys.
 bool gr_commit_order_admits(
     const struct gr_node *node, struct gr_transaction *tx, const struct gr_used_key *key);
+
+// ---- moves.c --------------------------------------------------------------------------------
+
+// The request changes its key. `used` is NULL if the transaction has no copy of it.
+void gr_moves_note(struct gr_node *node, struct gr_transaction *tx, struct gr_used_key *used,
+    const struct gr_request *request);
+// The transaction must restart instead of beginning a round.
+bool gr_moves_are_held(const struct gr_node *node, const struct gr_transaction *tx);
+// Before the changes so far are written.
+void gr_moves_on_write(struct gr_node *node, struct gr_transaction *tx);
+void gr_moves_on_end(struct gr_node *node, struct gr_transaction *tx);
 
 // ---- acks.c ---------------------------------------------------------------------------------
 

@@ -119,6 +119,7 @@ void gr_transaction_change(struct gr_node *node, struct gr_transaction *tx, stru
     key->id = request->id;
     key->last = request->last;
     key->counts |= request->verb == GR_VERB_ADD;
+    gr_moves_note(node, tx, key, request);
     gr_working_apply(&key->copy, &node->scratch, delta, opens);
     if (key->in_dirty.in)
         gr_list_remove(&tx->dirty, &key->in_dirty);

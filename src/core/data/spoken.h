@@ -11,6 +11,7 @@ enum { GR_SPOKEN_OLDEST = 8, GR_SPOKEN_NEWEST = 9 };
 enum {
     GR_SPOKEN_CHOSEN_N = 9, // the metadata entry which records that the operator has set N
     GR_SPOKEN_METADATA = 9, // catalogs, and the confirmation of changes
+    GR_SPOKEN_MOVES = 9,    // messages say that their sender is writing a move
 };
 
 #endif

@@ -12,6 +12,7 @@
 
 #include "core/data/pages.h"
 #include "core/data/score.h"
+#include "core/moves.h"
 #include "redis/redis_inside.h"
 #include "wire/backup/entry.h"
 
@@ -207,6 +208,69 @@ GR_REDIS_TAKE(gr_dump_key)
         gr_resp_bulk(&resp, gr_writer_bytes(&out));
     }
     gr_writer_deinit(&out);
+}
+
+// GR.DUMP MOVES position [HOLD|RELEASE]
+GR_REDIS_PREPARE(gr_dump_moves)
+{
+    (void)session;
+    int64_t position;
+    bool holds = cmd->arg_count == 4 && gr_redis_is(cmd->arg[3], "hold");
+    bool releases = cmd->arg_count == 4 && gr_redis_is(cmd->arg[3], "release");
+    if (cmd->arg_count > 3 && !holds && !releases)
+        gr_redis_fail_syntax(cmd);
+    if (cmd->failed || !is_allowed(cmd) || !read_number(cmd, 2, INT64_MAX, &position))
+        return;
+    cmd->ask = (struct gr_request){
+        .op = GR_OP_MOVES, .cursor = (gr_cursor)position, .holds = holds, .releases = releases};
+    cmd->total = 1;
+}
+
+// Each move is a list in which roles, buckets and keys alternate.
+static void reply_moves(const struct gr_resp *resp, const struct gr_moves_view *view)
+{
+    const struct gr_list_node *at = view->first;
+    gr_resp_array(resp, view->count);
+    for (uint32_t i = 0; i < view->count; i++) {
+        size_t keys = 1;
+        for (const struct gr_list_node *end = at; !((const struct gr_moved_key *)end)->is_last;
+            end = end->after)
+            keys++;
+        gr_resp_array(resp, 3 * keys);
+        for (; keys > 0; keys--, at = at->after) {
+            const struct gr_moved_key *moved = (const struct gr_moved_key *)at;
+            gr_resp_integer(resp, moved->roles);
+            gr_resp_bulk(resp, moved->key.bucket);
+            gr_resp_bulk(resp, moved->key.key);
+        }
+    }
+}
+
+GR_REDIS_TAKE(gr_dump_moves)
+{
+    (void)index;
+    const struct gr_moves_view *view = result->moves;
+    const struct gr_ring *ring = session->host.ring(session->host.host);
+    const struct gr_node *node = session->host.node(session->host.host);
+    struct gr_resp resp = gr_redis_reply(session, cmd);
+    size_t movers = 0;
+    gr_resp_map(&resp, 8);
+    gr_resp_entry_integer(
+        &resp, "run", node == NULL ? 0 : (int64_t)(gr_node_config(node)->run >> 1));
+    gr_resp_entry_integer(&resp, "position", (int64_t)view->end);
+    gr_resp_entry_integer(&resp, "gap", view->has_gap);
+    gr_resp_entry_integer(&resp, "newest", (int64_t)view->newest);
+    gr_resp_entry_integer(&resp, "oldest", (int64_t)view->oldest);
+    gr_resp_entry_integer(&resp, "heard-ms", view->heard_ms);
+    for (uint16_t member = 0; member < ring->member_count; member++)
+        movers += view->moved_ms[member] >= 0;
+    gr_resp_text(&resp, "moved-ms");
+    gr_resp_array(&resp, 2 * movers);
+    for (uint16_t member = 0; member < ring->member_count; member++)
+        if (view->moved_ms[member] >= 0)
+            gr_resp_entry_integer(&resp, ring->member[member].name, view->moved_ms[member]);
+    gr_resp_text(&resp, "moves");
+    reply_moves(&resp, view);
 }
 
 // The name of a bucket, and its properties as GR.BUCKET SET takes them.

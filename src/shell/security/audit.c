@@ -1,17 +1,17 @@
-// The audit log of logins, failed logins and changes; see guard.h.
+// The audit log of logins, failed logins, changes, and operations on all keys; see guard.h.
 //
 // An event is one line of FIELDS tab-separated fields in a file in the data directory.
 //
-//   audit-1  Changes, logins and refusals each have their own file, so events from unauthenticated
-//       connections displace only each other. A file that reaches FILE_BYTES is rotated and
-//       replaces its predecessor.
+//   audit-1  Changes, operations on data, logins and refusals each have their own file, so events from
+//       unauthenticated connections displace only each other, and so do an application's flushes. A file
+//       that reaches FILE_BYTES is rotated and replaces its predecessor.
 //   audit-2  Per address and minute, each user's first login and the first REFUSALS refusals are
 //       recorded. Further ones are counted, and the count is recorded as an event when the minute
 //       ends.
 //   audit-3  Bytes other than printable ASCII are escaped as \xNN, so a line cannot be forged.
 //   audit-4  A failure to write an event blocks nothing; the event goes to the server log instead.
 //
-// Limits: six files; REPEATS_MAX addresses and users are counted separately, and all others
+// Limits: eight files; REPEATS_MAX addresses and users are counted separately, and all others
 // together.
 #include <errno.h>
 #include <fcntl.h>
@@ -33,10 +33,11 @@ enum {
     REFUSALS = 10,
     REPEATS_MAX = 4096
 };
-enum book { CHANGES, LOGINS, REFUSED, BOOKS };
+enum book { CHANGES, DATA, LOGINS, REFUSED, BOOKS };
 
 static const char *const file_name[BOOKS][2] = {{"audit-changes.old", "audit-changes"},
-    {"audit-logins.old", "audit-logins"}, {"audit-refusals.old", "audit-refusals"}};
+    {"audit-data.old", "audit-data"}, {"audit-logins.old", "audit-logins"},
+    {"audit-refusals.old", "audit-refusals"}};
 static const char *const field_name[FIELDS] = {"time", "node", "event", "user", "address", "what"};
 
 // ---- writing ---------------------------------------------------------------------------------
@@ -102,7 +103,7 @@ static void record(
         gr_bytes_text(event->address), event->what};
     for (int i = 0; i < 2; i++)
         gr_datadir_file(server->datadir.path, file_name[book][i], path[i]);
-    if (append(path[1], field, false, book == CHANGES) >= FILE_BYTES &&
+    if (append(path[1], field, false, book <= DATA) >= FILE_BYTES &&
         rename(path[1], path[0]) != 0) // audit-1
         gr_log(GR_LOG_ERROR, "cannot rename %s: %s", path[1], strerror(errno));
     if (gr_config_number(server->config, GR_SETTING_AUDIT_LOG) != 0)
@@ -125,7 +126,9 @@ bool gr_audit_open(const struct gr_server *server, char *why)
 
 void gr_audit_change(void *host, const struct gr_audit_event *event)
 {
-    record(host, CHANGES, event);
+    bool is_data = strcmp(event->event, "flush") == 0 || strcmp(event->event, "dump") == 0 ||
+                   strcmp(event->event, "load") == 0;
+    record(host, is_data ? DATA : CHANGES, event);
 }
 
 // ---- what comes again and again (audit-2) ----------------------------------------------------

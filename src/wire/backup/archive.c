@@ -6,6 +6,8 @@
 //       end of the key space. The parts of a key follow each other.
 //   archive-3  A file is complete only with its trailer, which has the totals and the SHA-256 of all
 //       bytes before that digest.
+//   archive-4  Amendments are chunks that follow the last one. Their keys replace earlier entries, and are not counted
+//       in the totals.
 //
 // Owns: the buffers of struct gr_archive. Limits: RECORD_BYTES_MAX of a record, NOTES_BYTES_MAX of all
 // notes.
@@ -27,7 +29,7 @@ enum {
     RECORD_BYTES_MAX = 60 << 20,
     LEVEL = 1,
 };
-enum kind { HEADER = 'H', CHUNK = 'C', TRAILER = 'T' };
+enum kind { HEADER = 'H', CHUNK = 'C', AMENDMENT = 'A', TRAILER = 'T' };
 
 static const char magic[] = "GRAMME-BACKUP\n";
 enum { MAGIC_BYTES = sizeof magic - 1 };
@@ -131,6 +133,7 @@ void gr_archive_write_chunk(
     struct gr_archive *archive, struct gr_writer *out, const struct gr_archive_chunk *chunk)
 {
     gr_assert(chunk->entries.size <= ENTRIES_BYTES_MAX && chunk->cursor >= archive->cursor);
+    gr_assert(!chunk->amends || (archive->cursor == GR_CURSOR_END && !chunk->is_resumable));
     size_t start = begin_record(archive, out, chunk->notes);
     gr_write_varint(out, ++archive->chunks);
     gr_write_varint(out, archive->cursor);
@@ -144,8 +147,9 @@ void gr_archive_write_chunk(
     size_t size = ZSTD_compress(to, room, chunk->entries.data, chunk->entries.size, LEVEL);
     gr_assert(!ZSTD_isError(size));
     out->size += size;
-    end_record(archive, out, start, CHUNK);
-    archive->keys += chunk->keys;
+    end_record(archive, out, start, chunk->amends ? AMENDMENT : CHUNK);
+    archive->amends = chunk->amends;
+    archive->keys += chunk->amends ? 0 : chunk->keys;
     archive->bytes += chunk->entries.size;
     archive->cursor = chunk->cursor;
     archive->is_resumable = chunk->is_resumable;
@@ -218,15 +222,17 @@ static const char *check_entries(struct gr_archive *archive, uint64_t keys)
     return wrong == NULL && keys != 0 ? "its key count is wrong" : wrong;
 }
 
-static const char *read_chunk(struct gr_archive *archive, struct gr_reader *body)
+static const char *read_chunk(struct gr_archive *archive, struct gr_reader *body, bool amends)
 {
     uint64_t number = gr_read_varint(body), from = gr_read_varint(body), to = gr_read_varint(body);
     bool is_resumable = gr_read_u8(body);
     uint64_t keys = gr_read_varint(body), size = gr_read_varint(body);
     if (body->bad || size > ENTRIES_BYTES_MAX || to < from || to > GR_CURSOR_END)
         return "it is malformed";
-    if (number != archive->chunks + 1 || from != archive->cursor)
-        return "it is missing or out of order"; // archive-2
+    if (number != archive->chunks + 1 || from != archive->cursor ||
+        (amends ? from != GR_CURSOR_END || (!archive->amends && archive->open_key.size > 0)
+                : archive->amends))
+        return "it is missing or out of order"; // archive-2, archive-4
     gr_writer_clear(&archive->entries);
     uint8_t *room = gr_writer_reserve(&archive->entries, size + 1);
     if (ZSTD_decompress(room, size, body->at, gr_reader_left(body)) != size)
@@ -236,10 +242,11 @@ static const char *read_chunk(struct gr_archive *archive, struct gr_reader *body
     if (wrong != NULL)
         return wrong;
     archive->chunks++;
-    archive->keys += keys;
+    archive->amends = amends;
+    archive->keys += amends ? 0 : keys;
     archive->bytes += size;
     archive->cursor = to;
-    archive->is_resumable = is_resumable && archive->open_key.size == 0;
+    archive->is_resumable = is_resumable && archive->open_key.size == 0 && !amends;
     return NULL;
 }
 
@@ -316,17 +323,19 @@ enum gr_archive_record gr_archive_read(struct gr_archive *archive, const struct 
     uint8_t kind;
     const char *wrong = read_record(archive, input, &kind);
     struct gr_reader body = gr_reader_of(gr_writer_bytes(&archive->record));
-    if (wrong == NULL && (is_first ? kind != HEADER : kind != CHUNK && kind != TRAILER))
+    bool is_chunk = kind == CHUNK || kind == AMENDMENT;
+    if (wrong == NULL && (is_first ? kind != HEADER : !is_chunk && kind != TRAILER))
         wrong = "its kind is unknown";
     if (wrong == NULL)
         wrong = read_notes(archive, &body);
     if (wrong == NULL && !is_first)
-        wrong = kind == CHUNK ? read_chunk(archive, &body) : read_trailer(archive, &body, input);
+        wrong = is_chunk ? read_chunk(archive, &body, kind == AMENDMENT)
+                         : read_trailer(archive, &body, input);
     if (wrong == NULL)
-        return is_first ? GR_ARCHIVE_HEADER : kind == CHUNK ? GR_ARCHIVE_CHUNK : GR_ARCHIVE_END;
+        return is_first ? GR_ARCHIVE_HEADER : is_chunk ? GR_ARCHIVE_CHUNK : GR_ARCHIVE_END;
     char name[32];
     snprintf(name, sizeof name, "chunk %" PRIu64, archive->chunks + 1);
-    bool is_last = kind != CHUNK && archive->cursor == GR_CURSOR_END;
+    bool is_last = !is_chunk && archive->cursor == GR_CURSOR_END;
     snprintf(archive->why, sizeof archive->why, "%s at byte %" PRIu64 ": %s",
         is_first  ? "the header"
         : is_last ? "the trailer"

@@ -30,6 +30,7 @@ struct gr_archive {
     uint64_t bytes;         // of entries, uncompressed
     gr_cursor cursor;       // all keys below it are in the chunks
     bool is_resumable;      // no key at or above `cursor` is
+    bool amends;            // the latest chunk is an amendment (archive-4)
     struct gr_writer notes; // of the header and all later records
     // Of the reader.
     struct gr_writer record, entries, open_key;
@@ -46,6 +47,7 @@ struct gr_archive_chunk {
     uint64_t keys;
     gr_cursor cursor;
     bool is_resumable;
+    bool amends;
 };
 void gr_archive_write_chunk(
     struct gr_archive *archive, struct gr_writer *out, const struct gr_archive_chunk *chunk);

@@ -26,6 +26,7 @@ enum {
     STATUS_BOUNDED = 64,       // added to the status of a STATE: its recency follows
     STATUS_FLAG = 128,         // added to a status; see status_flag
     BODY_BYTES_MIN = 2,        // version, type
+    TYPE_MOVING = 64,          // added to a type: the sender is writing a move
     TYPE_FLOORS = 128,         // added to a type: floors follow its fields
     TYPE_TALK = 255,           // in place of a message's
     TYPE_PUBLISH = 254,        // likewise
@@ -394,7 +395,9 @@ static bool write_message(struct gr_writer *out, const struct gr_frame_open *fra
     const struct gr_message *m)
 {
     bool floors = m->floors.count > 0;
-    uint8_t type = (uint8_t)(m->type | (floors ? TYPE_FLOORS : 0));
+    uint8_t type =
+        (uint8_t)(m->type | (floors ? TYPE_FLOORS : 0) | (m->is_moving ? TYPE_MOVING : 0));
+    static_assert((int)GR_MSG_TYPE_COUNT < TYPE_MOVING, "no type with both flags is TYPE_TALK");
     size_t start = out->size;
     if (frame->open) {
         gr_write_u8(out, type);
@@ -638,9 +641,11 @@ enum gr_err gr_frame_next(
         return GR_ERR_MALFORMED;
     bool floors = type > TYPE_FLOORS;
     type -= floors ? TYPE_FLOORS : 0;
+    bool is_moving = type > TYPE_MOVING && from->version >= GR_SPOKEN_MOVES;
+    type -= is_moving ? TYPE_MOVING : 0;
     if (type >= GR_MSG_TYPE_COUNT)
         return GR_ERR_FORMAT;
-    *ret = (struct gr_message){.type = (enum gr_message_type)type};
+    *ret = (struct gr_message){.type = (enum gr_message_type)type, .is_moving = is_moving};
     if (first)
         read_first(from, reader, ret);
     else

@@ -28,7 +28,7 @@ def check(cases: Cases, nodes: Nodes) -> None:
     cases.ok(all(done.returncode == 0 for done in made), "a backup and an export read strict keys", made)
     nodes.ask(1, "DEL", "s:wide", "s:many", "s:long")
     with Nodes(1) as single:
-        done = single.gramme("restore", backup, "--match", "nothing")
+        done = single.gramme("restore", backup, "--match", "plain:saved")
         cases.ok(not single.patterns(1) and "which --match leaves out" in done.stderr,
                  "a restore of some keys names the patterns, and sets none", done)
         done = single.gramme("restore", backup)
