@@ -120,6 +120,26 @@ static void add_replica(
     copies->replicas = gr_record_merge(arena, &copies->replicas, &state);
 }
 
+void sim_copies_check_collected(struct sim *sim, int n, const struct gr_floors *gone)
+{
+    struct sim_disk *disk = &sim->node[n].disk;
+    struct gr_arena arena = {0};
+    for (uint32_t i = 0; i < gone->count * SIM_TYPED_KEYS; i++) {
+        const struct gr_key *key = &sim->typed.key[i % SIM_TYPED_KEYS];
+        struct reading reading = {.partition = gone->floor[i / SIM_TYPED_KEYS].partition,
+            .arena = &arena,
+            .floors.floor = gr_arena_array(&arena, struct gr_floor, FLOORS_MAX)};
+        struct gr_record stored = GR_RECORD_NOTHING;
+        if (key->key.size == 0 || gr_ring_partition(&sim->ring, key->slot) != reading.partition ||
+            sim_disk_read(disk, key, &arena, &stored) != GR_OK)
+            continue;
+        walk(disk, GR_DISK_FLOOR, &reading, on_floor);
+        if (gr_floor_hits(&reading.floors, key->bucket, &stored))
+            sim_oracle_fail(&sim->oracle, "node %d collects a watermark above one of its rows", n);
+    }
+    gr_arena_deinit(&arena);
+}
+
 struct sim_copies sim_copies_read(
     struct sim *sim, const struct gr_key *key, unsigned ruined, struct gr_arena *arena)
 {

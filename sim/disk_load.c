@@ -66,6 +66,15 @@ static bool load_floor(void *host, struct gr_bytes key, struct gr_bytes value)
     return true;
 }
 
+static bool load_residue(void *host, struct gr_bytes key, struct gr_bytes value)
+{
+    struct gr_residue residue;
+    enum gr_err err = gr_disk_read_residue(key, value, &residue);
+    gr_assert(err == GR_OK);
+    gr_node_load_residue(((struct load *)host)->node, residue);
+    return true;
+}
+
 static bool load_hint(void *host, struct gr_bytes key, struct gr_bytes value)
 {
     struct load *load = host;
@@ -125,6 +134,7 @@ void sim_disk_load(struct sim_disk *disk, struct gr_node *node)
     sim_disk_walk(disk, gr_disk_range_kind(&arena, GR_DISK_OWED), &arena, load_owed, &load);
     sim_disk_walk(disk, gr_disk_range_kind(&arena, GR_DISK_STAGED), &arena, load_owed, &load);
     sim_disk_walk(disk, gr_disk_range_kind(&arena, GR_DISK_FLOOR), &arena, load_floor, &load);
+    sim_disk_walk(disk, gr_disk_range_kind(&arena, GR_DISK_RESIDUE), &arena, load_residue, &load);
     sim_disk_walk(disk, gr_disk_range_kind(&arena, GR_DISK_HINT), &arena, load_hint, &load);
     sim_disk_walk(disk, gr_disk_range_kind(&arena, GR_DISK_PENDING), &arena, load_pending, &load);
     sim_disk_walk(disk, gr_disk_range_kind(&arena, GR_DISK_GARBAGE), &arena, load_garbage, &load);

@@ -57,7 +57,9 @@ static void on_write(struct sim *sim, int n, const struct gr_store_write *write)
     sim_typed_writing(sim, write);
     if (sim->strict.on)
         sim_strict_writing(sim, n, write);
-    if (write->floors.count > 0)
+    if (write->residue != NULL)
+        sim_copies_check_collected(sim, n, &write->floors);
+    else if (write->floors.count > 0)
         sim_typed_spreads_floors(sim, n);
     sim_writers_write(sim, write, false);
     sim_disk_write(&host->disk, write, host->config.actor);

@@ -324,6 +324,8 @@ unsigned sim_draw_core(const struct sim *sim); // the nodes that are healed firs
 void sim_quiet(struct sim *sim);
 
 // copies.c
+// Fails the run if the node is about to remove a flush watermark that still hides one of its rows.
+void sim_copies_check_collected(struct sim *sim, int n, const struct gr_floors *gone);
 // What all disks together have of a key, less what a flush watermark covers.
 struct sim_copies {
     struct gr_record replicas, all; // the latter includes hints

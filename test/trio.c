@@ -306,6 +306,23 @@ void trio_replace_disk(int node)
     settle();
 }
 
+void trio_copy_disk(int node)
+{
+    sim_disk_image(&trio.host[node].disk, &trio.copy);
+}
+
+static void restore_disk(int node, const char *key)
+{
+    (void)key;
+    sim_disk_replace(&trio.host[node].disk, &trio.copy);
+    sim_image_deinit(&trio.copy);
+}
+
+void trio_restore_disk(int node)
+{
+    restart(node, restore_disk, "");
+}
+
 void trio_mute_link(int a, int b, bool mutes)
 {
     trio.host[a].mutes[b] = trio.host[b].mutes[a] = mutes;
@@ -405,7 +422,7 @@ void trio_withhold_reports(int node)
     trio.host[node].uninformed = true;
 }
 
-void trio_horizon(void)
+void trio_begin_round(void)
 {
     uint64_t called = trio.number++;
     for (int n = 0; n < trio.nodes; n++) {
@@ -415,6 +432,12 @@ void trio_horizon(void)
         trio_push(n,
             (struct gr_event){.type = GR_EVENT_CALLED, .number = called, .actor = config->actor});
     }
+}
+
+void trio_horizon(void)
+{
+    uint64_t called = trio.number;
+    trio_begin_round();
     trio_mend();
     trio_check(
         gr_clock_horizon(gr_node_clock(trio.host[A].node, 0)) == called, "the horizon rises");

@@ -37,6 +37,8 @@ void trio_deliver_delayed(void); // without advancing the time
 void trio_mend(void);            // heals, and lets time pass until all have compared
 void trio_restart(int node);
 void trio_replace_disk(int node);     // it restarts with an empty one
+void trio_copy_disk(int node);        // there is one copy at a time
+void trio_restore_disk(int node);     // it restarts with that copy, and the copy is freed
 void trio_mute(int node, bool mutes); // its links stay up, and lose all messages
 void trio_skew(int node, int64_t ms); // its clock is so far ahead
 void trio_skip_claims(int node);    // it restarts, and its commands do not wait for delayed rivals
@@ -80,6 +82,7 @@ void trio_set(enum gr_agreed_key key, uint32_t value);
 void trio_ring(const char *owners, const char *known_to);
 void trio_withhold_reports(int node); // it does not learn any more what the others hold
 void trio_horizon(void);              // it comes to stand for all actors so far
+void trio_begin_round(void);          // the same, without waiting
 // Those nodes, such as "BC", save this as their only pattern of strict keys.
 void trio_pattern(const char *glob, uint64_t version, uint64_t horizon, const char *known_to);
 void trio_strict(const char *glob); // closes the pattern, and makes it strict

@@ -46,6 +46,7 @@ struct trio_state {
     int later_rings;
     uint32_t agreed[GR_AGREED_KEYS];
     struct gr_list queue, delayed;
+    struct sim_image copy; // of a disk
     struct gr_instant now;
     struct gr_arena arena; // of what was handed out
     bool holds_syncs, drops[GR_MSG_TYPE_COUNT];

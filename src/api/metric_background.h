@@ -33,6 +33,9 @@ static const struct gr_metric entropy[] = {
         "Completed scrubs of one partition."),
     GAUGE("partitions_uncleared", "gramme_partitions_unpurged", NONE, node.uncleared,
         "Partitions that may still have rows of a flush on disk."),
+    GAUGE("flush_watermarks", "gramme_flush_watermarks", NONE, node.named_floors,
+        "Flush watermarks of named buckets that have not been collected yet. A bucket has up to "
+        "one in each partition."),
     GAUGE("partitions_whole", "gramme_partitions_in_sync", NONE, repair.whole,
         "Partitions in which this node has everything that the other owners had when they were "
         "last compared."),

@@ -97,6 +97,7 @@
     X(LAYOUT_CHANGED, "a collection was rewritten in another row layout")                          \
     X(INCREMENTS_COMBINED, "several increments of a key were executed as one")                     \
     X(FLOOR_CLEARED, "a row below a floor was cleared")                                            \
+    X(FLOOR_COLLECTED, "a flush watermark was collected")                                          \
     X(HINT_OWN, "a node applied a hint that it kept of a partition of its own")                    \
     X(GET_STEADY, "a get was answered where nothing was wrong")                                    \
     X(GET_BATCHED, "a get was answered in a batch")                                                \

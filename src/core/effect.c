@@ -164,7 +164,7 @@ bool gr_node_send(struct gr_node *node, uint16_t peer, struct gr_message *messag
                             : message->type == GR_MSG_DELTA && message->delta.record.folder != NULL;
     if (has_elements && gr_pieces_send(node, peer, message))
         return true;
-    if (node->floored)
+    if (node->floor_count > 0)
         message->floors = floors_of(node, message);
     gr_node_count_given(node, message, true);
     message->run = node->config.run;

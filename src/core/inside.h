@@ -124,6 +124,7 @@ enum gr_timer_kind {
     GR_TIMER_HEALTH,
     GR_TIMER_TERM,
     GR_TIMER_UPKEEP,
+    GR_TIMER_SURVEY,
     GR_TIMER_HORIZON,
 };
 
@@ -145,6 +146,16 @@ struct gr_horizon {
     uint64_t has_at;
     uint64_t patterns, cutoff; // as in struct gr_word
     uint64_t risen, risen_at;  // likewise, once the write of that number is synced
+    struct gr_timer timer;
+};
+
+// The collection of flush watermarks (replica/survey.c).
+struct gr_survey {
+    uint64_t completed;  // the latest pruning round
+    uint64_t id, round;  // of the latest SURVEY
+    uint32_t first, end; // its partitions
+    uint32_t count;      // its watermarks
+    uint32_t waiting;    // members that have not answered it
     struct gr_timer timer;
 };
 
@@ -260,13 +271,16 @@ struct gr_node {
     struct gr_list paused;    // pending writes that wait for the store
     struct gr_timer pending_timer;
     struct gr_timer lock_timer; // lock-6
-    bool floored, trayed;       // some partition has a floor; a tray
-    uint8_t mixture;            // of all that was written or scrubbed in this run
-    struct gr_map leaf_checks;  // absence.c,
-    uint32_t lookups;           // and the keys that wait for them
-    struct gr_map given;        // dots of writes that have not come (dots.c),
-    struct gr_list givens;      // the same, oldest first
-    struct gr_list spent;       // keys to be cleared up (spent.c), in the order of their writes
+    struct gr_survey survey;
+    uint32_t floor_count;      // flush watermarks in all partitions
+    uint64_t *residue;         // floors-6; NULL until a watermark is collected
+    bool trayed;               // some partition has a tray
+    uint8_t mixture;           // of all that was written or scrubbed in this run
+    struct gr_map leaf_checks; // absence.c,
+    uint32_t lookups;          // and the keys that wait for them
+    struct gr_map given;       // dots of writes that have not come (dots.c),
+    struct gr_list givens;     // the same, oldest first
+    struct gr_list spent;      // keys to be cleared up (spent.c), in the order of their writes
     struct gr_instant shrinks_until; // adopt-5
     struct gr_owed **owed;           // one for each member that anything was owed to
     uint32_t owed_count;

@@ -100,6 +100,7 @@ struct gr_node *gr_node_new(const struct gr_node_config *config)
     node->reach_timer.kind = GR_TIMER_REACH;
     node->health.timer.kind = GR_TIMER_HEALTH;
     node->pending_timer.kind = GR_TIMER_PENDING;
+    node->survey.timer.kind = GR_TIMER_SURVEY;
     node->lock_timer.kind = GR_TIMER_LOCK;
     gr_cleanup_init(node, GR_CLEANUP_SWEEP, &gr_sweep_job);
     gr_cleanup_init(node, GR_CLEANUP_CLEAR, &gr_clear_job);

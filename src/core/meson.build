@@ -139,6 +139,7 @@ gr_core_sources = files(
     'replica/spent.c',
     'replica/staged_copy.c',
     'replica/steps.c',
+    'replica/survey.c',
     'replica/tally.c',
     'replica/unverified.c',
     'replica/watch.c',

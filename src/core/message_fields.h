@@ -266,6 +266,10 @@ struct gr_msg_booked {
     uint32_t partition_count;
 };
 
+struct gr_msg_survey {
+    uint64_t round; // a pruning round that is complete
+};
+
 struct gr_msg_floor_if {
     uint64_t patterns; // the digest of the bucket's strict patterns (flush-5)
 };

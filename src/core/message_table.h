@@ -128,7 +128,13 @@
     /* The answer to a BALLOT. */                                                                  \
     X(VOTE, 52, vote, struct gr_msg_vote, STATUS, gr_electors_on_vote, GR_SPOKEN_OLDEST)           \
     /* A FLOOR of a bucket with strict keys. */                                                    \
-    X(FLOOR_IF, 53, floor_if, struct gr_msg_floor_if, NONE, gr_flush_on_message, GR_SPOKEN_OLDEST)
+    X(FLOOR_IF, 53, floor_if, struct gr_msg_floor_if, NONE, gr_flush_on_message, GR_SPOKEN_OLDEST) \
+    /* Asks which of `floors` the receiver still needs. */                                         \
+    X(SURVEY, 54, survey, struct gr_msg_survey, NONE, gr_survey_on_survey, GR_SPOKEN_SURVEY)       \
+    /* The answer to a SURVEY. Its `floors` are needed. */                                         \
+    X(SURVEYED, 55, surveyed, struct gr_msg_empty, NONE, gr_survey_on_surveyed, GR_SPOKEN_SURVEY)  \
+    /* No member needs `floors`. They are not recorded. Not answered. */                           \
+    X(COLLECT, 56, collect, struct gr_msg_survey, NONE, gr_survey_on_collect, GR_SPOKEN_SURVEY)
 // clang-format on
 
 #define GR_MESSAGE_TYPE(symbol, number, ...) GR_MSG_##symbol = (number),

@@ -284,6 +284,9 @@ static void on_timer(struct gr_node *node, struct gr_timer *timer)
     case GR_TIMER_UPKEEP:
         gr_upkeep_timer(node);
         break;
+    case GR_TIMER_SURVEY:
+        gr_survey_timer(node);
+        break;
     case GR_TIMER_HORIZON:
         gr_horizon_look(node);
         break;

@@ -273,7 +273,8 @@ struct gr_store_write {
     struct gr_sum sum; // the sum of its records' leaf hashes, both after this write
     const struct gr_wall *due_add, *due_remove; // expiry index rows, by minute
     uint32_t due_add_count, due_remove_count;
-    struct gr_floors floors;     // that changed, of any partitions
+    struct gr_floors floors; // that changed, of any partitions; one without dots is removed
+    const struct gr_residue *residue; // NULL, or one for each of `floors`
     const struct gr_clock *owed; // with owed_changed: what the partition owes since it was damaged;
     bool owed_changed;           // NULL: nothing any more
     const struct gr_clock *staged; // staged_copy-1; empty: its row is deleted; NULL: as before
@@ -371,6 +372,7 @@ bool gr_staged_is_copy(const struct gr_record *stored, const struct gr_clock *cl
 // What the partition owes (core/replica/damage.c). The clock is borrowed.
 void gr_node_load_owed(struct gr_node *node, uint32_t partition, const struct gr_clock *owed);
 void gr_node_load_floor(struct gr_node *node, const struct gr_floor *floor);
+void gr_node_load_residue(struct gr_node *node, struct gr_residue residue);
 void gr_node_load_leftover(struct gr_node *node, uint32_t partition);
 void gr_node_load_holds(struct gr_node *node, const struct gr_holds *holds);
 void gr_node_load_hint(struct gr_node *node, const struct gr_hint *hint);
@@ -400,7 +402,8 @@ int64_t gr_node_count(const struct gr_node *node, uint32_t partition);
 // is known, and they count as keys of database 0 without a TTL.
 void gr_node_keyspace(const struct gr_node *node, uint32_t partition, struct gr_key_count *ret);
 // It changes whenever this node learns of a flush.
-// With a bucket that is not empty, only the flushes of that bucket change it.
+// With a bucket that is not empty, only the flushes of that bucket change it, and rarely the
+// collection of another bucket's watermarks (floors-6).
 uint64_t gr_node_flush_digest(const struct gr_node *node, struct gr_bytes bucket);
 // False: a flush of the bucket would exceed GR_FLOOR_BUCKETS_MAX (floors-5).
 bool gr_node_may_flush(const struct gr_node *node, struct gr_bytes bucket);
@@ -464,6 +467,7 @@ struct gr_horizon_view {
     uint16_t awaits;    // the place of one who does not have all that was called, or nobody
     uint32_t names;     // the most actors that the clock of a partition held here names
     uint32_t gaps;      // dots that this node drew for others, and whose writes do not come
+    bool has_floors;    // flush watermarks wait for a round (replica/survey.c)
 };
 struct gr_horizon_view gr_node_horizon(const struct gr_node *node);
 // The number of the actor that a node signs as from now on, at the time `now` in seconds; actors up
@@ -525,6 +529,7 @@ struct gr_node_stats {
     uint64_t discards;              // siblings that a write under last-write-wins replaced unread
     uint64_t conditional_conflicts; // writes that met another here, one of them with a condition
     uint64_t cleared;               // keys that were below a floor
+    uint32_t named_floors;          // flush watermarks of named buckets, in all partitions
     uint32_t uncleared;             // partitions that may have rows below a floor
     uint64_t type_conflicts;        // keys that came to have two types here
     // Strict keys. The writes that this node has had chosen, the epochs that it has begun, and the

@@ -256,6 +256,7 @@ struct gr_backlog_sample gr_repair_look_backlogs(const struct gr_node *node, str
 struct gr_horizon_view gr_node_horizon(const struct gr_node *node)
 {
     struct gr_horizon_view view = gr_horizon_see(node);
+    view.has_floors = gr_survey_is_wanted(node);
     view.gaps = gr_dots_missing(node, gr_span_ms(MISSING_MS));
     for (uint32_t p = 0; p < node->ring->partitions; p++) {
         const struct gr_clock *clock = &node->partition[p].clock;
@@ -265,17 +266,6 @@ struct gr_horizon_view gr_node_horizon(const struct gr_node *node)
             view.names = GR_MAX(view.names, names);
     }
     return view;
-}
-
-uint64_t gr_node_flush_digest(const struct gr_node *node, struct gr_bytes bucket)
-{
-    uint64_t digest = 0;
-    for (uint32_t p = 0; p < node->ring->partitions; p++) {
-        const struct gr_partition *at = &node->partition[p];
-        digest += (bucket.size > 0 ? gr_floor_key_hash(&at->floors, bucket) : at->floor_hash) *
-                  (2 * p + 1);
-    }
-    return digest;
 }
 
 uint8_t gr_node_least_w(const struct gr_node *node)

@@ -238,6 +238,11 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
         if (gr_disk_read_floor(row, sealed(&arena, row, rest, left), &arena, &floor) == GR_OK)
             gr_assert(floor.partition == 5 && floor.below.count > 0);
         salvage_and_verify(&arena, row, sealed(&arena, row, rest, left));
+        row = gr_bytes("l\0\5", 3);
+        struct gr_residue residue;
+        if (gr_disk_read_residue(row, sealed(&arena, row, rest, left), &residue) == GR_OK)
+            gr_assert(residue.slot == 5 && left == sizeof residue.sum);
+        salvage_and_verify(&arena, row, sealed(&arena, row, rest, left));
         row = gr_bytes("v\0\5", 3);
         read_voter(&arena, row, sealed(&arena, row, rest, left));
         salvage_and_verify(&arena, row, sealed(&arena, row, rest, left));

@@ -86,6 +86,10 @@ static inline void add_ballot(
         m->ballot = (struct gr_msg_ballot){partition, some_ballot(random, arena)};
     if (m->type == GR_MSG_VOTE)
         m->vote = (struct gr_msg_vote){partition, some_vote(random, arena)};
+    if (m->type == GR_MSG_SURVEY)
+        m->survey.round = (uint32_t)gr_random_next(random);
+    if (m->type == GR_MSG_COLLECT)
+        m->collect.round = (uint32_t)gr_random_next(random);
     if (m->type == GR_MSG_FLOOR_IF)
         m->floor_if.patterns = gr_random_next(random);
 }

@@ -460,7 +460,7 @@ static inline bool same_repair_fields(const struct gr_message *a, const struct g
                SAME_CLOCKS(seen.present, 1);
     default: // A type with fields needs a case.
         return a->type == GR_MSG_JOINED || a->type == GR_MSG_END || a->type == GR_MSG_TRIM ||
-               a->type == GR_MSG_FLOOR || a->type == GR_MSG_UNLOCK;
+               a->type == GR_MSG_FLOOR || a->type == GR_MSG_SURVEYED || a->type == GR_MSG_UNLOCK;
     }
 }
 
@@ -539,6 +539,10 @@ static inline bool same_fields(const struct gr_message *a, const struct gr_messa
     case GR_MSG_BOOKED:
         return SAME(booked.of_hints) && SAME_PARTITIONS(booked) &&
                SAME_CLOCKS(booked.clock_list, a->booked.partition_count);
+    case GR_MSG_SURVEY:
+        return SAME(survey.round);
+    case GR_MSG_COLLECT:
+        return SAME(collect.round);
     case GR_MSG_FLOOR_IF:
         return SAME(floor_if.patterns);
     default:

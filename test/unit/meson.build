@@ -102,6 +102,7 @@ unit_tests = [
     ['section', trio_dep],
     ['types', trio_dep],
     ['flush', trio_dep],
+    ['survey', trio_dep],
     ['bucket', trio_dep],
     ['moves', trio_dep],
     ['transaction', trio_dep],

@@ -9,7 +9,8 @@
 //
 //   floor-1  A watermark is a clock (a set of dots) for one partition and one bucket. Watermarks
 //       are joined like partition clocks and never shrink. A partition therefore has one per
-//       bucket, and version-vector pruning (replica/horizon.c) keeps it small.
+//       bucket, and version-vector pruning (replica/horizon.c) keeps it small. replica/survey.c removes those
+//       of named buckets when they are not needed any more.
 //   floor-2  A sibling whose dot is below a watermark is deleted. So is every update that changes
 //       the sibling but keeps its dot: a TTL update, or an increment of a counter share.
 //   floor-3  The dots of a watermark are never added to a partition clock or to a context, because
@@ -21,7 +22,6 @@
 #include "core/data/floor.h"
 
 #include "base/hash.h"
-#include "core/data/bucket.h"
 
 // floor-4.
 static bool applies(const struct gr_floor *floor, struct gr_bytes bucket)

@@ -2,6 +2,7 @@
 #ifndef GR_CORE_DATA_FLOOR_H
 #define GR_CORE_DATA_FLOOR_H
 
+#include "core/data/bucket.h"
 #include "core/data/folder.h"
 
 enum { GR_FLOOR_BUCKETS_MAX = 1000 }; // named buckets with a watermark (floors-5)
@@ -12,6 +13,21 @@ struct gr_floor {
     struct gr_clock below;  // the writes that are gone
     bool swept;             // of a store's own: none of its rows is below it
     bool unwritten;         // of a node's own: its store took no writes when it came
+    bool is_surveyed; // of a node's own: no member has answered the current survey that it needs it
+    uint64_t
+        purged_in; // of a node's own: the latest pruning round that had begun when it became `swept`
+};
+
+static inline bool gr_floor_is_named(const struct gr_floor *floor)
+{
+    return floor->bucket.size > 0 && gr_bucket_database(floor->bucket) == GR_DATABASE_NAMED;
+}
+
+// What collected watermarks still add to gr_node_flush_digest. Buckets share a slot by their hash.
+enum { GR_RESIDUE_SLOTS = 4096 };
+struct gr_residue {
+    uint16_t slot;
+    uint64_t sum;
 };
 
 // Borrowed, but for those of a node's partition.

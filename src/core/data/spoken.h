@@ -12,6 +12,7 @@ enum {
     GR_SPOKEN_CHOSEN_N = 9, // the metadata entry which records that the operator has set N
     GR_SPOKEN_METADATA = 9, // catalogs, and the confirmation of changes
     GR_SPOKEN_MOVES = 9,    // messages say that their sender is writing a move
+    GR_SPOKEN_SURVEY = 9,   // flush watermarks are collected
 };
 
 #endif

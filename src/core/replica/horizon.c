@@ -55,11 +55,10 @@
 #include "base/hash.h"
 
 enum { LOOK_MS = 200, CLOSED_WAIT_MS = 3000 };
-#define YEAR_S ((uint64_t)31536000)
 
 uint64_t gr_actor_next(uint64_t called, uint64_t now, bool knows)
 {
-    uint64_t number = GR_MAX(called + 1, now) + (knows ? 0 : YEAR_S);
+    uint64_t number = GR_MAX(called + 1, now) + (knows ? 0 : GR_HORIZON_YEAR_S);
     gr_assert(number > called); // horizon-1
     return number;
 }
@@ -209,6 +208,7 @@ void gr_horizon_look(struct gr_node *node)
     }
     for (uint32_t p = 0; p < node->ring->partitions && node->store == GR_OK; p++)
         fold(node, p, least.has);
+    gr_survey_on_round(node, least.has);
     bool may_rise = horizon->cutoff != 0 && word.risen < horizon->called;
     if ((word.has < horizon->called || may_rise) && horizon->timer.place == 0)
         gr_timer_set(

@@ -583,6 +583,12 @@ void gr_dots_deinit(struct gr_node *node);
 void gr_floors_raise(struct gr_node *node, const struct gr_floors *floors, bool sync);
 // Records that all rows below the partition's flush watermarks have been purged.
 void gr_floors_swept(struct gr_node *node, uint32_t partition);
+// Returns this node's watermark of that partition and bucket, or NULL.
+struct gr_floor *gr_floors_find(struct gr_node *node, const struct gr_floor *like);
+// Purges the partitions again in which a named bucket has a watermark from the store (survey-5).
+void gr_floors_purge_loaded(struct gr_node *node);
+// Removes this node's watermarks of those partitions and buckets. `floors` may borrow from them.
+void gr_floors_remove(struct gr_node *node, const struct gr_floors *floors);
 // Records the dots of a stored hint, so that a flush covers them.
 void gr_floors_tray(struct gr_node *node, const struct gr_hint *hint);
 // Records the dots of stored elements that the partition clock lacks (floors-4).
@@ -595,12 +601,25 @@ void gr_floors_deinit(struct gr_node *node);
 static inline void gr_floors_cut(
     struct gr_node *node, uint32_t partition, const struct gr_key *key, struct gr_record *record)
 {
-    if (node->floored)
+    if (node->floor_count > 0)
         *record =
             gr_floor_cut(&node->scratch, &node->partition[partition].floors, key->bucket, record);
 }
 
+// ---- survey.c --------------------------------------------------------------------------------
+
+// Returns true if this node has watermarks that a pruning round would help to collect.
+bool gr_survey_is_wanted(const struct gr_node *node);
+// All members are complete up to `round` (horizon-5).
+void gr_survey_on_round(struct gr_node *node, uint64_t round);
+void gr_survey_timer(struct gr_node *node);
+void gr_survey_on_survey(struct gr_node *node, uint16_t peer, const struct gr_message *message);
+void gr_survey_on_surveyed(struct gr_node *node, uint16_t peer, const struct gr_message *message);
+void gr_survey_on_collect(struct gr_node *node, uint16_t peer, const struct gr_message *message);
+
 // ---- horizon.c -------------------------------------------------------------------------------
+
+#define GR_HORIZON_YEAR_S ((uint64_t)31536000) // horizon-7
 
 // Updates the pruning state after a change of the ring, a store epoch or this node's data.
 void gr_horizon_look(struct gr_node *node);

@@ -29,8 +29,10 @@ bool gr_steps_predates_flush(const struct gr_node *node, uint32_t partition,
     const struct gr_key *key, const struct gr_record *stored)
 {
     const struct gr_partition *p = &node->partition[partition];
-    return gr_record_is_paged(stored) && stored->folder->pages != NULL &&
-           stored->folder->pages->floors != gr_floor_key_hash(&p->floors, key->bucket);
+    if (!gr_record_is_paged(stored) || stored->folder->pages == NULL)
+        return false;
+    uint64_t floors = gr_floor_key_hash(&p->floors, key->bucket);
+    return floors != 0 && stored->folder->pages->floors != floors; // 0: they were collected
 }
 
 bool gr_steps_is_stale(const struct gr_node *node, uint32_t partition, const struct gr_key *key,

@@ -148,7 +148,7 @@ static bool is_outdated(const struct gr_node *node, const struct gr_message *mes
 
 void gr_flush_take_floors(struct gr_node *node, const struct gr_message *message)
 {
-    if (!is_outdated(node, message))
+    if (message->type != GR_MSG_COLLECT && !is_outdated(node, message))
         gr_floors_raise(node, &message->floors, is_last_round(message));
 }
 

@@ -141,8 +141,9 @@ void gr_redis_ask_flush(
     const struct gr_node *node = session->host.node(session->host.host);
     if (node != NULL && !gr_node_may_flush(node, bucket)) {
         gr_redis_fail(cmd,
-            "ERR bucket '%.*s' was not flushed: this node has reached the limit of %d dropped or "
-            "flushed buckets; reuse one of their names",
+            "ERR bucket '%.*s' was not flushed: %d dropped or flushed buckets still have flush "
+            "watermarks. Retry after version-vector pruning, which needs every member; see "
+            "`gramme status`",
             GR_TEXT_SHOWN(bucket), GR_FLOOR_BUCKETS_MAX);
         return;
     }

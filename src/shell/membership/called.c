@@ -10,7 +10,7 @@
 //   called-4  Writes get their dots from a partition's owners, and from nodes that reached no
 //       owner. A node starts a pruning round if it holds a partition whose clock has at least two
 //       more actors than the partition has owners, or if it has assigned a dot to a write that
-//       never arrives. The round retires the actors older than `horizon_interval`. It starts no
+//       never arrives, or if it has flush watermarks to collect. The round retires the actors older than `horizon_interval`. It starts no
 //       sooner than that interval after the previous round, and only when that round is complete.
 //   called-5  If other members know a later incarnation of a store than the store itself does, the
 //       store was restored from a copy or two processes run from it. A write that only one of the
@@ -163,7 +163,7 @@ void gr_called_look(struct gr_server *server)
     uint64_t pause_ms =
         (uint64_t)gr_config_span(server->config, GR_SETTING_HORIZON_INTERVAL).ns / 1000000;
     struct gr_horizon_view view = gr_node_horizon(server->node);
-    bool needed = view.names > server->roster.ring.n + 1u || view.gaps > 0;
+    bool needed = view.names > server->roster.ring.n + 1u || view.gaps > 0 || view.has_floors;
     if (!needed || view.awaits != GR_AWAITS_NOBODY ||
         uv_now(&server->loop) - called->at_ms < pause_ms)
         return;

@@ -345,6 +345,15 @@ static enum gr_err feed_owed(struct gr_node *node, uint32_t partitions, struct g
     return GR_OK;
 }
 
+static enum gr_err feed_residue(struct gr_node *node, struct gr_bytes key, struct gr_bytes value)
+{
+    struct gr_residue residue;
+    enum gr_err err = gr_disk_read_residue(key, value, &residue);
+    if (err == GR_OK)
+        gr_node_load_residue(node, residue);
+    return err;
+}
+
 static enum gr_err feed_floor(struct gr_node *node, uint32_t partitions, struct gr_bytes key,
     struct gr_bytes value, struct gr_arena *arena)
 {
@@ -422,6 +431,8 @@ static enum gr_err feed_kind(struct gr_store *store, struct gr_store_snapshot *s
             err = feed_holds(node, partitions, key, value, &arena);
         else if (kind == GR_DISK_FLOOR)
             err = feed_floor(node, partitions, key, value, &arena);
+        else if (kind == GR_DISK_RESIDUE)
+            err = feed_residue(node, key, value);
         else if (kind == GR_DISK_OWED || kind == GR_DISK_STAGED)
             err = feed_owed(node, partitions, key, value, &arena);
         else if (kind == GR_DISK_HINT)
@@ -452,7 +463,8 @@ enum gr_err gr_scan_load(struct gr_store *store, uint32_t partitions, struct gr_
         {GR_DISK_HOLDS, "holder"}, {GR_DISK_LEFTOVER, "leftover context"},
         {GR_DISK_OWED, "pending repair"}, {GR_DISK_FLOOR, "flush watermark"},
         {GR_DISK_HINT, "hinted handoff"}, {GR_DISK_PENDING, "pending write"},
-        {GR_DISK_GARBAGE, "garbage"}, {GR_DISK_STAGED, "transfer"}, {GR_DISK_VOTER, "voter"}};
+        {GR_DISK_GARBAGE, "garbage"}, {GR_DISK_STAGED, "transfer"}, {GR_DISK_VOTER, "voter"},
+        {GR_DISK_RESIDUE, "flush digest"}};
     struct gr_store_snapshot *snapshot = gr_store_snapshot_open(store);
     enum gr_err err = GR_OK;
     for (size_t i = 0; err == GR_OK && i < GR_COUNT(kinds); i++) {

@@ -534,12 +534,26 @@ static void write_floor(struct gr_arena *arena, struct gr_writer *value,
     struct gr_writer row = key_begin(arena, GR_DISK_FLOOR, 2 + floor->bucket.size);
     gr_write_u16_big(&row, (uint16_t)floor->partition);
     gr_write_bytes(&row, floor->bucket);
+    if (floor->below.count == 0) {
+        sink->remove(sink->host, key_end(&row));
+        return;
+    }
     value_begin(value);
     gr_write_u8(value, floor->swept);
     struct gr_field_out fields;
     gr_field_out_init(&fields, value, UINT32_MAX);
     gr_field_write_clock(&fields, &floor->below);
     gr_field_out_deinit(&fields);
+    value_end(value, key_end(&row), sink);
+}
+
+static void write_residue(struct gr_arena *arena, struct gr_writer *value,
+    struct gr_residue residue, const struct gr_disk_sink *sink)
+{
+    struct gr_writer row = key_begin(arena, GR_DISK_RESIDUE, 2);
+    gr_write_u16_big(&row, residue.slot);
+    value_begin(value);
+    gr_write_u64(value, residue.sum);
     value_end(value, key_end(&row), sink);
 }
 
@@ -588,6 +602,8 @@ void gr_disk_write(
     write_copies(arena, value, w, sink);
     for (uint32_t i = 0; i < w->floors.count; i++)
         write_floor(arena, value, &w->floors.floor[i], sink);
+    for (uint32_t i = 0; w->residue != NULL && i < w->floors.count; i++)
+        write_residue(arena, value, w->residue[i], sink);
     if (w->owed_changed)
         write_whole_clock(value, partition_key(arena, GR_DISK_OWED, w->partition), w->owed, sink);
     if (w->staged != NULL)

@@ -31,6 +31,7 @@ enum gr_disk_kind {
     GR_DISK_OWED = 'd',      // partition -> the clock that it owes since it was damaged
     GR_DISK_STAGED = 'e',    // partition -> the clock of its staged copies
     GR_DISK_FLOOR = 'f',     // partition, bucket -> is it swept, the clock that is below it
+    GR_DISK_RESIDUE = 'l',   // slot -> the hashes of collected flush watermarks
     GR_DISK_HINT = 'i',      // owner, slot, hash, bucket, key, dot, stood in -> since, the delta
     GR_DISK_PENDING = 'p',   // index, slot, hash, bucket, key -> dot, a slice of the delta
     GR_DISK_GARBAGE = 'g',   // the marker of an old generation -> nothing
@@ -163,6 +164,8 @@ struct gr_disk_partition {
 // The bucket is borrowed from row_key; the clock's rows are in `arena`.
 [[nodiscard]] enum gr_err gr_disk_read_floor(
     struct gr_bytes row_key, struct gr_bytes value, struct gr_arena *arena, struct gr_floor *ret);
+[[nodiscard]] enum gr_err gr_disk_read_residue(
+    struct gr_bytes row_key, struct gr_bytes value, struct gr_residue *ret);
 // The clock's rows are in `arena`.
 // Also for a row of GR_DISK_STAGED.
 [[nodiscard]] enum gr_err gr_disk_read_owed(struct gr_bytes row_key, struct gr_bytes value,

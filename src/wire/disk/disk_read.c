@@ -340,6 +340,18 @@ enum gr_err gr_disk_read_holds(
     return GR_OK;
 }
 
+enum gr_err gr_disk_read_residue(
+    struct gr_bytes row_key, struct gr_bytes value, struct gr_residue *ret)
+{
+    struct gr_reader key = open_key(row_key, GR_DISK_RESIDUE);
+    struct gr_reader content = gr_reader_of(content_of(row_key, value));
+    struct gr_residue residue = {gr_read_u16_big(&key), gr_read_u64(&content)};
+    if (!gr_reader_done(&key) || !gr_reader_done(&content) || residue.slot >= GR_RESIDUE_SLOTS)
+        return GR_ERR_CORRUPT;
+    *ret = residue;
+    return GR_OK;
+}
+
 enum gr_err gr_disk_read_floor(
     struct gr_bytes row_key, struct gr_bytes value, struct gr_arena *arena, struct gr_floor *ret)
 {

@@ -152,7 +152,7 @@ bool gr_salvage_row(struct gr_salvage *salvage, struct gr_bytes row_key, struct 
         owe(salvage, row_key, value, sink);
     } else if (kind == GR_DISK_FLOOR) {
         good = keep_floor(salvage, row_key, value, sink);
-    } else if (kind == GR_DISK_HINT || kind == GR_DISK_PENDING) {
+    } else if (kind == GR_DISK_HINT || kind == GR_DISK_PENDING || kind == GR_DISK_RESIDUE) {
         good = gr_disk_is_sound(row_key, value);
         if (good)
             sink->put(sink->host, row_key, value);

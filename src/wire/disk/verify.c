@@ -356,6 +356,10 @@ void gr_verify_row(struct gr_verify *verify, struct gr_bytes row_key, struct gr_
         if (gr_disk_read_floor(row_key, value, &verify->arena, &(struct gr_floor){0}) != GR_OK)
             bad_row(verify, GR_VERIFY_CLOCK, row_key);
         return;
+    case GR_DISK_RESIDUE:
+        if (gr_disk_read_residue(row_key, value, &(struct gr_residue){0}) != GR_OK)
+            bad_row(verify, GR_VERIFY_CLOCK, row_key);
+        return;
     case GR_DISK_HINT:
         verify->summary.hints++;
         if (!gr_disk_is_sound(row_key, value))

@@ -279,6 +279,7 @@ GR_FRAME_READ(counted)
     }
 EMPTY_CODEC(joined)
 EMPTY_CODEC(floor)
+EMPTY_CODEC(surveyed)
 EMPTY_CODEC(unlock)
 EMPTY_CODEC(end)
 EMPTY_CODEC(trim)

@@ -34,6 +34,26 @@ GR_FRAME_READ(booked)
     m->booked.clock_list = clock;
 }
 
+GR_FRAME_WRITE(survey)
+{
+    gr_write_varint(out->writer, m->survey.round);
+}
+
+GR_FRAME_READ(survey)
+{
+    m->survey.round = gr_field_read_varint(in, UINT32_MAX);
+}
+
+GR_FRAME_WRITE(collect)
+{
+    gr_write_varint(out->writer, m->collect.round);
+}
+
+GR_FRAME_READ(collect)
+{
+    m->collect.round = gr_field_read_varint(in, UINT32_MAX);
+}
+
 void gr_frame_write_floors(struct gr_field_out *out, const struct gr_floors *floors)
 {
     gr_field_spend(out, floors->count);
