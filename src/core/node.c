@@ -216,25 +216,45 @@ static void begin(struct gr_node *node)
     gr_upkeep_soon(node);
 }
 
+static void on_scrub_timer(struct gr_node *node)
+{
+    begin(node);
+    gr_scrub_timer(node);
+}
+
+// For the kinds of which a node has one timer.
+static void (*const timer_handlers[])(struct gr_node *) = {
+    [GR_TIMER_EXPIRY] = gr_expire_scan_timer,
+    [GR_TIMER_SCRUB] = on_scrub_timer,
+    [GR_TIMER_SCHEDULE] = gr_schedule_timer,
+    [GR_TIMER_RESUME] = gr_schedule_resume,
+    [GR_TIMER_TRIM] = gr_trim_timer,
+    [GR_TIMER_SERVE] = gr_serve_timer,
+    [GR_TIMER_JOB] = gr_job_timer,
+    [GR_TIMER_TRANSFER] = gr_transfer_timer,
+    [GR_TIMER_LEAVE] = gr_leave_timer,
+    [GR_TIMER_REACH] = on_reach_timer,
+    [GR_TIMER_LAG] = gr_lag_timer,
+    [GR_TIMER_PENDING] = gr_replica_resume_writes,
+    [GR_TIMER_LOCK] = gr_lock_timer,
+    [GR_TIMER_HEALTH] = on_health_timer,
+    [GR_TIMER_UPKEEP] = gr_upkeep_timer,
+    [GR_TIMER_SURVEY] = gr_survey_timer,
+    [GR_TIMER_HORIZON] = gr_horizon_look,
+};
+
 static void on_timer(struct gr_node *node, struct gr_timer *timer)
 {
-    gr_assert((unsigned)timer->kind <= GR_TIMER_HORIZON);
-    switch ((enum gr_timer_kind)timer->kind) {
+    gr_assert((unsigned)timer->kind < GR_COUNT(timer_handlers));
+    switch (timer->kind) {
     case GR_TIMER_CALL:
         call_timer(node, GR_CONTAINER(timer, struct gr_call, timer));
         break;
     case GR_TIMER_CLEANUP:
         gr_cleanup_timer(node, timer);
         break;
-    case GR_TIMER_EXPIRY:
-        gr_expire_scan_timer(node);
-        break;
     case GR_TIMER_HINTS:
         gr_hint_timer(node, timer);
-        break;
-    case GR_TIMER_SCRUB:
-        begin(node);
-        gr_scrub_timer(node);
         break;
     case GR_TIMER_COMPARE:
         gr_compare_timer(node, GR_CONTAINER(timer, struct gr_compare, timer));
@@ -242,54 +262,11 @@ static void on_timer(struct gr_node *node, struct gr_timer *timer)
     case GR_TIMER_EXCHANGE:
         gr_exchange_timer(node, GR_CONTAINER(timer, struct gr_exchange, timer));
         break;
-    case GR_TIMER_SCHEDULE:
-        gr_schedule_timer(node);
-        break;
-    case GR_TIMER_RESUME:
-        gr_schedule_resume(node);
-        break;
-    case GR_TIMER_TRIM:
-        gr_trim_timer(node);
-        break;
-    case GR_TIMER_SERVE:
-        gr_serve_timer(node);
-        break;
-    case GR_TIMER_JOB:
-        gr_job_timer(node);
-        break;
-    case GR_TIMER_TRANSFER:
-        gr_transfer_timer(node);
-        break;
-    case GR_TIMER_LEAVE:
-        gr_leave_timer(node);
-        break;
-    case GR_TIMER_REACH:
-        on_reach_timer(node);
-        break;
-    case GR_TIMER_LAG:
-        gr_lag_timer(node);
-        break;
-    case GR_TIMER_PENDING:
-        gr_replica_resume_writes(node);
-        break;
-    case GR_TIMER_LOCK:
-        gr_lock_timer(node);
-        break;
-    case GR_TIMER_HEALTH:
-        on_health_timer(node);
-        break;
     case GR_TIMER_TERM:
         gr_term_timer(node, timer);
         break;
-    case GR_TIMER_UPKEEP:
-        gr_upkeep_timer(node);
-        break;
-    case GR_TIMER_SURVEY:
-        gr_survey_timer(node);
-        break;
-    case GR_TIMER_HORIZON:
-        gr_horizon_look(node);
-        break;
+    default:
+        timer_handlers[timer->kind](node);
     }
 }
 

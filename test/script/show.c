@@ -319,6 +319,7 @@ void show_result(struct text *text, struct words *words, const struct gr_result 
         break;
     case GR_OP_ABORT:
     case GR_OP_FLUSH:
+    case GR_OP_MOVES:
         break;
     case GR_OP_COUNT:
         text_add(text, " %lld", (long long)r->count);
