@@ -185,6 +185,9 @@ static uint8_t read_quorum(uint8_t before_n, uint8_t voters, uint8_t default_r, 
     struct gr_preference list = gr_ring_preference(&ring, 0);
     list.held = (uint8_t)((1U << voters) - 1);
     uint8_t quorum = gr_holder_read_quorum(node, &list, r);
+    if (r == default_r) // A write needs a voter exactly if reads ask fewer nodes.
+        assert_int_equal(gr_holder_write_needs_voter(node, &list, config.w), quorum < r);
+    assert_false(gr_holder_write_needs_voter(node, &list, 1));
     gr_node_free(node);
     gr_ring_deinit(&ring);
     gr_ring_deinit(&before);

@@ -36,6 +36,7 @@
 //       then counts as `passed`. A restart in between forgets this.
 //   holder-9  After N has risen, the new positions have no previous holder. While a partition has fewer voters than
 //       the default R, a read with that quorum asks all of them. They must be at least as many as the previous N.
+//       A write with the default W then needs one of them, so that these reads see it.
 //
 // Source: §4.9. Owns: node->holding. Limits: Q bits (one per partition) for each member.
 #include "core/placement/holder.h"
@@ -188,6 +189,13 @@ uint8_t gr_holder_read_quorum(
     bool is_growing = before_n > 0 && before_n <= voters; // holder-9
     gr_assert(voters <= list->n);
     return is_growing && r == node->config.r && !gr_quorum_by_site(r) ? GR_MIN(r, voters) : r;
+}
+
+bool gr_holder_write_needs_voter(
+    const struct gr_node *node, const struct gr_preference *list, uint8_t w)
+{
+    return w == node->config.w &&
+           gr_holder_read_quorum(node, list, node->config.r) != node->config.r; // holder-9
 }
 
 // ---- this node -------------------------------------------------------------------------------

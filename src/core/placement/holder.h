@@ -23,6 +23,9 @@ struct gr_preference gr_holder_readers(const struct gr_node *node, uint32_t part
 // Returns the quorum that a read with quorum `r` needs of that list (holder-9).
 uint8_t gr_holder_read_quorum(
     const struct gr_node *node, const struct gr_preference *list, uint8_t r);
+// Returns true if a write with quorum `w` must reach a voter of that list (holder-9).
+bool gr_holder_write_needs_voter(
+    const struct gr_node *node, const struct gr_preference *list, uint8_t w);
 // Returns true if the current ring assigns the partition to this node.
 bool gr_holder_owns(const struct gr_node *node, uint32_t partition);
 // Returns true if this node accepts writes for the partition.

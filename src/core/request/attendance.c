@@ -19,6 +19,14 @@ static uint8_t owners_up(struct gr_node *node, const struct gr_preference *list)
     return up;
 }
 
+static bool is_voter_up(struct gr_node *node, const struct gr_preference *list)
+{
+    for (uint8_t i = 0; i < list->n; i++)
+        if (list->held >> i & 1 && gr_node_peer_up(node, list->voter[i]))
+            return true;
+    return false;
+}
+
 // How many positions someone could vote for: with those who could stand in for the owners.
 static uint8_t seats_up(
     struct gr_node *node, uint32_t partition, const struct gr_preference *list, uint8_t owners)
@@ -40,7 +48,8 @@ struct gr_attendance gr_put_attendance(struct gr_node *node, uint32_t partition,
     const struct gr_preference *list, const struct gr_write *write, const struct gr_need *need)
 {
     uint8_t owners = owners_up(node, list), up = seats_up(node, partition, list, owners);
-    bool enough = up >= gr_put_needed(write, need) && owners >= write->pw;
+    bool enough = up >= gr_put_needed(write, need) && owners >= write->pw &&
+                  (is_voter_up(node, list) || !gr_holder_write_needs_voter(node, list, write->w));
     if (!need->by_site) // also `local` in a site without replicas (site-2)
         return (struct gr_attendance){up, owners, enough};
     uint8_t there = gr_site_up(node, partition, list, need);

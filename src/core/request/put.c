@@ -664,7 +664,8 @@ static struct gr_put *begin(struct gr_node *node, const struct gr_asker *asker,
     if (!GR_RULE(node, EARLY_OK) && need.group[0].least > 1)
         need.group[0].least--;
     need.by_site &= GR_RULE(node, AWAY_COUNTS);
-    gr_quorum_init(&put->quorum, list.n, &need, write->pw, write->dw);
+    uint8_t pw = write->pw > 0 ? write->pw : gr_holder_write_needs_voter(node, &list, write->w);
+    gr_quorum_init(&put->quorum, list.n, &need, pw, write->dw);
     gr_call_account(node, &put->call);
     gr_timer_set(&node->timers, &put->call.timer, put->call.deadline);
     return put;

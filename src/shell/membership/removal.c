@@ -1,7 +1,8 @@
 // Finds the data that a staged removal puts at risk.
 //
 //   removal-1  A removal can lose data if the node holds a partition that at most N - W remaining nodes hold. The W
-//       nodes that have acknowledged a write may then all be gone.
+//       nodes that have acknowledged a write may then all be gone. If the last change was a removal that lowered N,
+//       the previous N counts, because the remaining holders may still lack writes from that time.
 //   removal-2  Such a removal is staged and committed only if the operator has accepted the loss. The acceptance
 //       covers the whole plan. The commit checks again, because plans merge and holders change.
 //
@@ -48,6 +49,16 @@ const uint16_t *gr_removal_count_holders(
     return count;
 }
 
+// removal-1.
+static uint8_t n_of_writes(const struct gr_ring *ring)
+{
+    for (size_t i = 0; ring->before_n > ring->n && i < (size_t)ring->partitions * ring->before_n;
+        i++)
+        if (ring->member[ring->before[i]].gone)
+            return ring->before_n;
+    return ring->n;
+}
+
 static struct risk assess(const struct gr_server *server, const struct gr_staged *staged,
     const struct gr_layout_member *gone)
 {
@@ -61,7 +72,8 @@ static struct risk assess(const struct gr_server *server, const struct gr_staged
     if (risk.has_reported && !risk.has_other_store &&
         !gr_roster_is_banned(server, holdings.store)) {
         const uint16_t *remaining = gr_removal_count_holders(server, staged, &arena);
-        uint8_t n = server->roster.layout.n, w = gr_replication_copies(server, n);
+        uint8_t n = n_of_writes(&server->roster.ring);
+        uint8_t w = gr_replication_copies(server, n);
         for (uint32_t p = 0; p < holdings.partitions; p++) {
             if (!holds(&holdings, p))
                 continue;
