@@ -280,7 +280,8 @@ static void write_cells(struct gr_catalog_change *cells, const struct gr_registr
     gr_writer_deinit(&value);
 }
 
-const struct gr_registry_type gr_bucket_registry = {GR_FACT_BUCKET, read_cells, write_cells, NULL};
+const struct gr_registry_type gr_bucket_registry = {
+    .kind = GR_FACT_BUCKET, .read = read_cells, .write = write_cells};
 
 void gr_buckets_take(struct gr_buckets *buckets, uint64_t id, struct gr_bytes value)
 {

@@ -6,7 +6,8 @@
 //       one fact, and its latest version wins.
 //   registry-3  Such a fact counts as a change of the catalog whose dot follows from its id and its
 //       version. All nodes therefore derive the same cells from it, and nothing has to be migrated.
-//   registry-4  A provisional entry is ignored if the catalog already has an entry with its id.
+//   registry-4  A provisional entry is ignored if the catalog already has an entry with its id. The
+//       deletion of such an id leaves an empty whole entry, which beats every provisional one.
 //   registry-5  The first change of a preset entry begins with the same cells on every node, so concurrent
 //       first changes merge like any others.
 //
@@ -130,7 +131,10 @@ struct gr_registry_facts gr_registry_change(const struct gr_registry_type *type,
         made.fact[made.count++] = gr_fact_make(
             GR_FACT_CATALOG, key_of(type, shard), 1, gr_arena_copy(arena, gr_writer_bytes(&value)));
     // The password hashes of a deleted user must not stay in the metadata.
-    if (!value.bad && change->value.size == 0 && whole != NULL && whole->size > 0)
+    bool needs_marker = whole != NULL ? whole->size > 0
+                                      : type->may_be_provisional != NULL &&
+                                            type->may_be_provisional(change->id); // registry-4
+    if (!value.bad && change->value.size == 0 && needs_marker)
         made.fact[made.count++] = whole_entry(type, whole, change, arena);
     gr_writer_deinit(&value);
     return made;

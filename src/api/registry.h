@@ -30,6 +30,8 @@ struct gr_registry_type {
     void (*write)(struct gr_catalog_change *cells, const struct gr_registry_change *change);
     // Appends the value of an entry that exists before its first change, or nothing. May be NULL.
     void (*preset)(uint64_t id, struct gr_writer *out);
+    // Returns true if a new node may bring a provisional entry with this id. May be NULL.
+    bool (*may_be_provisional)(uint64_t id);
 };
 
 uint32_t gr_registry_shard(uint64_t id);

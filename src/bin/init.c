@@ -107,7 +107,7 @@ static bool leave_credentials(const struct gr_cluster *cluster, const char *pass
         line >= 0 ? cluster->member[line].resp : gr_config_text(&config, GR_SETTING_RESP));
     if (!gr_credentials_write(path,
             &(struct gr_options){
-                .at = at, .user = GR_SETUP_USER, .password = password, .tls_ca = ca},
+                .at = at, .user = GR_FIRST_USER, .password = password, .tls_ca = ca},
             why))
         return false;
     printf("Wrote the credentials file%s: %s\n", password != NULL ? ", including the password" : "",
@@ -146,7 +146,7 @@ static bool set_up(struct gr_setup *setup, char *why)
                "  It issues each node's certificate when the node starts.\n",
             data, GR_FILE_CA);
     if (admin)
-        printf("Created the user %s with all permissions%s.\n", GR_SETUP_USER,
+        printf("Created the user %s with all permissions%s.\n", GR_FIRST_USER,
             is_given ? " and the password from GRAMME_PASSWORD" : "");
     if (!setup->has_password)
         printf(lenient ? "Clients can connect without a password until you run: "

@@ -141,8 +141,21 @@ static bool is_known(const struct gr_server *server, bool at_first)
 
 static void catch_up(struct gr_server *server)
 {
-    if (!server->spread.is_caught_up)
-        gr_spread_catch_up(server, gr_links_are_pending(server));
+    if (server->spread.is_caught_up)
+        return;
+    gr_spread_catch_up(server, gr_links_are_pending(server));
+    if (server->spread.is_caught_up)
+        gr_clients_caught_up(server);
+}
+
+bool gr_server_is_resuming(struct gr_server *server)
+{
+    uint64_t awake_ms = GR_MAX(server->looked_ms, server->spread.since_ms);
+    if (server->serving && uv_now(&server->loop) - awake_ms > ASLEEP_MS) {
+        gr_spread_resume(server);
+        catch_up(server);
+    }
+    return server->serving && !server->spread.is_caught_up;
 }
 
 void gr_server_look(struct gr_server *server)
@@ -514,6 +527,7 @@ static void on_second(uv_timer_t *timer)
 {
     struct gr_server *server = timer->data;
     uint64_t now = uv_now(&server->loop), last = server->looked_ms;
+    (void)gr_server_is_resuming(server);
     server->looked_ms = now;
     // After this process was stopped for a while, what others sent meanwhile must be read first.
     if (now - last > ASLEEP_MS)

@@ -2,10 +2,11 @@
 //
 // The property test lets four nodes change users, and delivers their facts in any order, repeatedly and
 // after any delay. Nodes restart, also from old copies of their metadata. The oracle knows only which
-// commands each node has heard of, and which commands preceded each other.
+// commands each node has heard of, and which commands preceded each other. GR_TEST_SEEDS sets the number of runs.
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stdio.h>
+#include <stdlib.h>
 
 #include <cmocka.h>
 
@@ -461,7 +462,9 @@ static void play(uint64_t seed)
 static void test_any_order(void **state)
 {
     (void)state;
-    for (uint64_t seed = 1; seed <= SEEDS; seed++)
+    const char *given = getenv("GR_TEST_SEEDS");
+    uint64_t seeds = given != NULL ? strtoull(given, NULL, 10) : SEEDS;
+    for (uint64_t seed = 1; seed <= seeds; seed++)
         play(seed);
 }
 

@@ -249,7 +249,7 @@ static int set_up_tls(const struct gr_demo *demo)
     }
     gr_setup_close(&setup);
     struct gr_options filed = {
-        .at = demo->member[0].resp, .user = GR_SETUP_USER, .password = password, .tls_ca = ca};
+        .at = demo->member[0].resp, .user = GR_FIRST_USER, .password = password, .tls_ca = ca};
     return good && gr_credentials_write(demo->credentials, &filed, why)
                ? GR_EXIT_OK
                : gr_complain(GR_EXIT_ERROR, "%s", why);

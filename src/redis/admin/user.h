@@ -104,6 +104,7 @@ bool gr_user_admits(const struct gr_user *user, const struct gr_digest *hash, bo
 
 // As an entry of the cluster metadata. `stated` of a change is enum gr_revoked.
 extern const struct gr_registry_type gr_user_registry;
+#define GR_FIRST_USER "admin" // the user that `gramme tls init` creates
 uint64_t gr_user_id(struct gr_bytes name);
 void gr_user_encode(struct gr_writer *out, const struct gr_user *user);
 // False: there is nothing to free.

@@ -409,4 +409,10 @@ static void preset_user(uint64_t id, struct gr_writer *out)
         gr_user_encode(out, user);
 }
 
-const struct gr_registry_type gr_user_registry = {GR_FACT_USER, read_user, write_user, preset_user};
+static bool is_first_user(uint64_t id)
+{
+    return id == gr_user_id(gr_bytes_text(GR_FIRST_USER));
+}
+
+const struct gr_registry_type gr_user_registry = {
+    GR_FACT_USER, read_user, write_user, preset_user, is_first_user};

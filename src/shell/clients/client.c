@@ -86,6 +86,7 @@ static void release(struct gr_client *client)
         gr_account_close(&client->server->turn.scheduler, &client->account);
     }
     gr_writer_deinit(&client->refusal);
+    gr_writer_deinit(&client->withheld);
     gr_hook_memory(client, 0);
 }
 
@@ -219,6 +220,11 @@ static void on_bytes(struct gr_stream *stream, struct gr_bytes bytes)
     struct gr_client *client = (struct gr_client *)stream;
     if (client->session == NULL)
         return;
+    if (gr_server_is_resuming(client->server) || client->withheld.size > 0) {
+        gr_write_bytes(&client->withheld, bytes);
+        gr_stream_read(stream, false);
+        return;
+    }
     client->server->clients.reads++;
     read_clock(client->server);
     client->protocol->input(client->session, bytes);
@@ -255,7 +261,7 @@ static void on_end(struct gr_stream *stream, const char *why)
         client_close(client);
         return;
     }
-    if (stream->input_ended && !client->ended)
+    if (stream->input_ended && !client->ended && client->withheld.size == 0)
         end_input(client);
     client->lost |= !state_of(client).closing && gr_stream_is_reset(stream);
     if (client->lost)
@@ -330,6 +336,7 @@ static struct gr_client *client_new(struct gr_server *server)
     memset(client, 0, sizeof(*client));
     client->server = server;
     client->handles = HANDLES;
+    gr_writer_init(&client->withheld, HARD_BYTES_MAX);
     gr_stream_init(&client->stream, &server->loop, &server->pool, &stream_calls);
     gr_assert(uv_timer_init(&server->loop, &client->timer) == 0);
     client->timer.data = client;
@@ -562,6 +569,23 @@ void gr_clients_acked(struct gr_server *server, uint64_t ticket, uint8_t acks, u
     touch(client);
 }
 
+void gr_clients_caught_up(struct gr_server *server)
+{
+    for (struct gr_list_node *at = server->clients.all.first; at != NULL; at = at->after)
+        if (GR_CONTAINER(at, struct gr_client, in_all)->withheld.size > 0)
+            touch(GR_CONTAINER(at, struct gr_client, in_all));
+}
+
+static void take_withheld(struct gr_client *client)
+{
+    struct gr_writer input = client->withheld;
+    gr_writer_init(&client->withheld, HARD_BYTES_MAX);
+    on_bytes(&client->stream, gr_writer_bytes(&input));
+    gr_writer_deinit(&input);
+    if (client->stream.input_ended && client->withheld.size == 0 && !client->stream.closing)
+        end_input(client);
+}
+
 // What was sent made room: held-back commands go on, and the socket is read again or closed.
 static void settle(struct gr_client *client)
 {
@@ -617,6 +641,8 @@ bool gr_clients_flush(struct gr_server *server)
     // Only when all have been sent: from here on sessions may step the node again (turn-1).
     for (struct gr_list_node *at; (at = gr_list_take(&clients->flushed)) != NULL;) {
         struct gr_client *client = GR_CONTAINER(at, struct gr_client, in_dirty);
+        if (!client->stream.closing && !client->ended && client->withheld.size > 0)
+            take_withheld(client);
         if (!client->stream.closing)
             settle(client);
     }

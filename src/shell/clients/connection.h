@@ -17,6 +17,7 @@ struct gr_client {
     struct gr_redis *commands;
     struct gr_account account;
     struct gr_writer refusal;
+    struct gr_writer withheld; // input that arrived while the node was resuming (spread-6)
     uv_timer_t timer;
     int handles;
     bool ended;               // the other side will send no more
@@ -37,7 +38,7 @@ static inline struct gr_session_state state_of(const struct gr_client *client)
 static inline bool may_read(const struct gr_client *client, const struct gr_session_state *state)
 {
     const struct gr_clients *clients = &client->server->clients;
-    if (client->ended)
+    if (client->ended || client->withheld.size > 0)
         return false;
     if (!state->wants_input) // client-3
         return clients->pressure == 0 && state->awaits_reader;

@@ -10,6 +10,8 @@
 //   spread-4  A new link begins with all this metadata. The answer to the link's first probe follows it.
 //   spread-5  A node that starts neither serves nor accepts logins until the members that it reaches have
 //       sent their metadata. It waits for CATCH_UP_MS at most, and then uses what it has.
+//   spread-6  A node that was paused catches up again before it runs a command. A link that is still up
+//       carries all changes, so the answer to an empty PUSH stands for its greeting.
 //
 // Owns: server->spread. Limits: one copy of each fact that has changed since the last round.
 #include "shell/membership/spread.h"
@@ -21,6 +23,7 @@
 #include "shell/os/machine.h"
 
 enum { CONFIRM_MS = 2000, CATCH_UP_MS = 5000, RELAYS_MAX = 8, GREETING_BYTES = 64 << 10 };
+enum { ECHO_ID = 0 }; // No round has this number.
 
 // The catalogs precede the entries that they override (registry-3).
 static const enum gr_fact_kind kinds[] = {
@@ -168,6 +171,8 @@ static void on_pushed(struct gr_server *server, uint16_t member, const struct gr
             (void)send_to(server, gr_members_find(members, talk->push.origin), talk);
         return;
     }
+    if (talk->id == ECHO_ID && spread->greeting[member] == GR_GREETING_ECHO)
+        spread->greeting[member] = GR_GREETING_RECEIVED; // spread-6
     if (talk->id != spread->begun || target <= 0 || spread->awaited[target] == 0)
         return;
     spread->awaited[target] = talk->push.is_applied ? 0 : spread->awaited[target] - 1;
@@ -177,8 +182,8 @@ static void on_pushed(struct gr_server *server, uint16_t member, const struct gr
 
 bool gr_spread_take(struct gr_server *server, uint16_t member, const struct gr_talk *talk)
 {
-    if (talk->type == GR_TALK_TIME)
-        server->spread.has_greeted[member] = true; // spread-4
+    if (talk->type == GR_TALK_TIME && server->spread.greeting[member] == GR_GREETING_AWAITED)
+        server->spread.greeting[member] = GR_GREETING_RECEIVED; // spread-4
     else if (talk->type == GR_TALK_PUSH)
         on_push(server, member, talk);
     else if (talk->type == GR_TALK_PUSHED)
@@ -193,6 +198,7 @@ void gr_spread_greet(struct gr_server *server, uint16_t member)
 {
     struct gr_arena arena = {};
     struct gr_talk all = list_facts(&server->talks.members.facts, &arena), batch = all;
+    server->spread.greeting[member] = GR_GREETING_AWAITED;
     for (uint32_t sent = 0; sent < all.fact_count; sent += batch.fact_count) {
         batch.fact_list = all.fact_list + sent;
         batch.fact_count = 0;
@@ -223,7 +229,7 @@ void gr_spread_catch_up(struct gr_server *server, bool expects_links)
     struct gr_spread *spread = &server->spread;
     bool waits = is_alone(server) || expects_links;
     for (uint16_t m = 1; m < server->links.count; m++)
-        waits |= gr_links_version(server, m) != 0 && !spread->has_greeted[m];
+        waits |= gr_links_version(server, m) != 0 && spread->greeting[m] != GR_GREETING_RECEIVED;
     if (waits && uv_now(&server->loop) - spread->since_ms < CATCH_UP_MS)
         return;
     spread->is_caught_up = true;
@@ -251,9 +257,22 @@ void gr_spread_init(struct gr_server *server)
 void gr_spread_begin(struct gr_server *server)
 {
     struct gr_spread *spread = &server->spread;
-    memset(spread->has_greeted, 0, sizeof spread->has_greeted);
+    memset(spread->greeting, GR_GREETING_AWAITED, sizeof spread->greeting);
     spread->since_ms = uv_now(&server->loop);
     spread->is_caught_up = false;
+}
+
+// spread-6.
+void gr_spread_resume(struct gr_server *server)
+{
+    const uint64_t *id = server->talks.members.member;
+    gr_spread_begin(server);
+    for (uint16_t m = 1; m < server->links.count; m++) {
+        struct gr_talk echo = {
+            .type = GR_TALK_PUSH, .id = ECHO_ID, .push = {.origin = id[0], .target = id[m]}};
+        if (send_to(server, m, &echo))
+            server->spread.greeting[m] = GR_GREETING_ECHO;
+    }
 }
 
 void gr_spread_close(struct gr_server *server)

@@ -9,6 +9,8 @@
 
 struct gr_server;
 
+enum gr_greeting : uint8_t { GR_GREETING_AWAITED, GR_GREETING_ECHO, GR_GREETING_RECEIVED };
+
 struct gr_spread {
     // Rounds of confirmation are numbered from 1.
     uint64_t begun, ended;
@@ -17,7 +19,7 @@ struct gr_spread {
     uv_timer_t timer;
     void (*on_confirmed)(struct gr_server *server); // `ended` has risen
     // Catching up.
-    bool has_greeted[GR_MEMBERS_MAX];
+    enum gr_greeting greeting[GR_MEMBERS_MAX];
     uint64_t since_ms;
     bool is_caught_up; // The node may act on its metadata.
 };
@@ -32,7 +34,8 @@ uint64_t gr_spread_confirm(struct gr_server *server);
 // Called for all talk of a member. True: it was a PUSH or a PUSHED, and has been handled.
 bool gr_spread_take(struct gr_server *server, uint16_t member, const struct gr_talk *talk);
 
-void gr_spread_begin(struct gr_server *server); // The node begins to connect to the members.
+void gr_spread_begin(struct gr_server *server);  // The node begins to connect to the members.
+void gr_spread_resume(struct gr_server *server); // The process was paused.
 void gr_spread_greet(struct gr_server *server, uint16_t member); // before all else on a new link
 // Sets is_caught_up when it is due. `expects_links`: a member may still be connecting.
 void gr_spread_catch_up(struct gr_server *server, bool expects_links);

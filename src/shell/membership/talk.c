@@ -237,6 +237,7 @@ bool gr_talks_take(struct gr_server *server, uint16_t member, struct gr_bytes by
     if (gr_talk_scripts_take(server, member, &talk))
         return true;
     if (gr_spread_take(server, member, &talk)) {
+        gr_server_look(server); // It may have caught up.
         arm(server);
         return true;
     }

@@ -3,6 +3,8 @@
 //   setup-1  An entry that is created where none was known loses against any entry that the cluster
 //       already has. Its version is below every timestamp in milliseconds (guard-3), and a later
 //       creation gets a lower version.
+//   setup-2  After the switchover, a user is deleted and created again. That removes all concurrent changes
+//       of it (user_cells-1), and only the later of two resets counts (user_cells-7).
 #include "shell/security/setup.h"
 
 #include <stdio.h>
@@ -77,18 +79,29 @@ void gr_setup_ca(struct gr_setup *setup)
     add(setup, GR_FACT_AUTHORITY, 0, &value);
 }
 
-// Frees the value. The user replaces whatever this node knows of it.
-static void change_catalog(struct gr_setup *setup, uint64_t id, struct gr_writer *value)
+static void change_catalog(struct gr_setup *setup, const struct gr_registry_change *change)
 {
     struct gr_arena arena = {};
+    struct gr_registry_facts made =
+        gr_registry_change(&gr_user_registry, &setup->facts, change, &arena);
+    setup->is_full |= made.count == 0;
+    for (uint32_t i = 0; i < made.count; i++)
+        (void)gr_facts_take(&setup->facts, &made.fact[i], false);
+    gr_arena_deinit(&arena);
+}
+
+// setup-2. Frees the value.
+static void recreate_user(struct gr_setup *setup, uint64_t id, struct gr_writer *value)
+{
+    struct timespec now;
+    gr_assert(timespec_get(&now, TIME_UTC) == TIME_UTC);
     struct gr_registry_change change = {
-        .id = id, .value = gr_writer_bytes(value), .stated = GR_REVOKED_ALL};
+        .id = id, .time_ms = (uint64_t)now.tv_sec * 1000 + (uint64_t)now.tv_nsec / 1000000};
     gr_assert(getrandom(&change.actor, sizeof change.actor, 0) == (ssize_t)sizeof change.actor);
     change.actor |= 1;
-    struct gr_registry_facts made =
-        gr_registry_change(&gr_user_registry, &setup->facts, &change, &arena);
-    setup->is_full |= made.count == 0 || !gr_facts_take(&setup->facts, &made.fact[0], false);
-    gr_arena_deinit(&arena);
+    change_catalog(setup, &change);
+    change.value = gr_writer_bytes(value);
+    change_catalog(setup, &change);
     gr_writer_deinit(value);
 }
 
@@ -108,7 +121,7 @@ static void add_user(struct gr_setup *setup, const char *name, const char *passw
     gr_writer_init(&value, GR_USER_BYTES_MAX);
     gr_user_encode(&value, &user);
     if (setup->uses_catalogs)
-        change_catalog(setup, gr_user_id(user.name), &value);
+        recreate_user(setup, gr_user_id(user.name), &value);
     else
         add(setup, GR_FACT_USER, gr_user_id(user.name), &value);
     gr_user_deinit(&user);
@@ -116,7 +129,7 @@ static void add_user(struct gr_setup *setup, const char *name, const char *passw
 
 void gr_setup_admin(struct gr_setup *setup, const char *password)
 {
-    add_user(setup, GR_SETUP_USER, password);
+    add_user(setup, GR_FIRST_USER, password);
 }
 
 void gr_setup_shut(struct gr_setup *setup)

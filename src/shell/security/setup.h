@@ -5,9 +5,8 @@
 
 #include "base/bytes.h"
 #include "core/members/facts.h"
+#include "redis/admin/user.h"
 #include "shell/config/cluster.h"
-
-#define GR_SETUP_USER "admin"
 
 struct gr_setup {
     const struct gr_cluster *cluster;
@@ -22,7 +21,7 @@ bool gr_setup_open(
     struct gr_setup *setup, const char *data, const struct gr_cluster *cluster, char *why);
 void gr_setup_close(struct gr_setup *setup);
 void gr_setup_ca(struct gr_setup *setup);
-// GR_SETUP_USER may do everything, with this password alone.
+// GR_FIRST_USER may do everything, with this password alone.
 void gr_setup_admin(struct gr_setup *setup, const char *password);
 // Nobody is `default` any more.
 void gr_setup_shut(struct gr_setup *setup);
