@@ -571,7 +571,6 @@ void gr_clients_acked(struct gr_server *server, uint64_t ticket, uint8_t acks, u
 // True if sessions have more to send at once, or there is something to step.
 bool gr_clients_flush(struct gr_server *server);
 void gr_clients_look(struct gr_server *server);
-void gr_clients_caught_up(struct gr_server *server); // Withheld input may run.
 uint64_t gr_clients_commands(const struct gr_server *server);
 
 // ---- turn.c ----------------------------------------------------------------------------------
@@ -777,7 +776,5 @@ enum { GR_DRAIN_LOOK_MS = 10, GR_REOPEN_DRAIN_MS = 2000 };
 bool gr_server_drain(struct gr_server *server, uint64_t limit_ms);
 // A link came up, or time has passed: is the node ready to serve?
 void gr_server_look(struct gr_server *server);
-// Notices a pause of the process. Returns true until the node has caught up after it (spread-6).
-bool gr_server_is_resuming(struct gr_server *server);
 
 #endif

@@ -6,6 +6,7 @@ gr_shell_sources = files(
     'clients/face.c',
     'clients/http_port.c',
     'clients/pressure.c',
+    'clients/slow_clients.c',
     'clients/redis_port.c',
     'clients/reports.c',
     'clients/shares.c',

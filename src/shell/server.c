@@ -139,28 +139,9 @@ static bool is_known(const struct gr_server *server, bool at_first)
     return enough || (gr_node_is_founded(server->node) && !is_young(server));
 }
 
-static void catch_up(struct gr_server *server)
-{
-    if (server->spread.is_caught_up)
-        return;
-    gr_spread_catch_up(server, gr_links_are_pending(server));
-    if (server->spread.is_caught_up)
-        gr_clients_caught_up(server);
-}
-
-bool gr_server_is_resuming(struct gr_server *server)
-{
-    uint64_t awake_ms = GR_MAX(server->looked_ms, server->spread.since_ms);
-    if (server->serving && uv_now(&server->loop) - awake_ms > ASLEEP_MS) {
-        gr_spread_resume(server);
-        catch_up(server);
-    }
-    return server->serving && !server->spread.is_caught_up;
-}
-
 void gr_server_look(struct gr_server *server)
 {
-    catch_up(server);
+    gr_spread_catch_up(server, gr_links_are_pending(server));
     const struct gr_ring *ring = &server->roster.ring;
     int quorum = GR_MAX(quorum_of(server, GR_AGREED_R), quorum_of(server, GR_AGREED_W));
     bool knows_time = server->node != NULL && gr_talks_know_time(server);
@@ -527,13 +508,13 @@ static void on_second(uv_timer_t *timer)
 {
     struct gr_server *server = timer->data;
     uint64_t now = uv_now(&server->loop), last = server->looked_ms;
-    (void)gr_server_is_resuming(server);
+    gr_spread_look(server);
     server->looked_ms = now;
     // After this process was stopped for a while, what others sent meanwhile must be read first.
     if (now - last > ASLEEP_MS)
         return;
     gr_links_look(server);
-    catch_up(server);
+    gr_spread_catch_up(server, gr_links_are_pending(server));
     gr_broadcast_look(server);
     gr_clients_look(server);
     gr_switch_look(server);

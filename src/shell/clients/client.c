@@ -30,8 +30,7 @@
 // result whose connection is gone is dropped.
 //
 // Bounds: clients->max and ended_max connections; a session's input and output (redis/redis.h, OUTPUT_BYTES_MAX);
-// of all together held_max, a quarter, and what one may hold; who leaves more than SLOW_BYTES
-// unread for SLOW_MS is closed, and who has HARD_BYTES_MAX unread at once.
+// of all together held_max, a quarter, and what one may hold. slow_clients.c has the time limits.
 #include <poll.h>
 #include <string.h>
 
@@ -41,11 +40,6 @@
 
 enum {
     OUTPUT_BYTES_MAX = 32 << 20,
-    HARD_BYTES_MAX = 80 << 20, // twice OUTPUT_BYTES_MAX, and some
-    SLOW_BYTES = 1 << 20,
-    SLOW_MS = 30000,
-    PRESSED_BYTES = 64 << 10, // the same under pressure (client-4)
-    PRESSED_MS = 5000,
     STRANGER_MS = 10000,
     GIVES_WAY_MS = 1000,
     NEAR_MIN = 16,
@@ -53,11 +47,6 @@ enum {
     BACKLOG = 511,
     HANDLES = 2, // the socket and the timer
 };
-
-static struct gr_writer *output_of(const struct gr_client *client)
-{
-    return client->protocol->output(client->session);
-}
 
 static void read_clock(struct gr_server *server)
 {
@@ -100,7 +89,7 @@ static void on_closed(struct gr_stream *stream)
     release((struct gr_client *)stream);
 }
 
-static void client_close(struct gr_client *client)
+void gr_client_close(struct gr_client *client)
 {
     if (client->stream.closing)
         return;
@@ -129,7 +118,7 @@ static void send_away(struct gr_client *client, enum gr_refusal why)
         say_refused(client, strchr(gr_refusal_text(why), ' ') + 1);
     client->protocol->send_away(client->session, why);
     gr_stream_flush(&client->stream, output_of(client));
-    client_close(client);
+    gr_client_close(client);
 }
 
 static struct gr_client *oldest_stranger(const struct gr_server *server, uint64_t age_ms)
@@ -220,7 +209,7 @@ static void on_bytes(struct gr_stream *stream, struct gr_bytes bytes)
     struct gr_client *client = (struct gr_client *)stream;
     if (client->session == NULL)
         return;
-    if (gr_server_is_resuming(client->server) || client->withheld.size > 0) {
+    if (gr_spread_is_resuming(client->server) || client->withheld.size > 0) {
         gr_write_bytes(&client->withheld, bytes);
         gr_stream_read(stream, false);
         return;
@@ -258,7 +247,7 @@ static void on_end(struct gr_stream *stream, const char *why)
             "and that the certificate includes the host name it connects to");
     client->lost |= why != NULL;
     if (client->session == NULL || !stream->open) {
-        client_close(client);
+        gr_client_close(client);
         return;
     }
     if (stream->input_ended && !client->ended && client->withheld.size == 0)
@@ -316,7 +305,7 @@ void gr_face_sessions(void *host, void (*visit)(void *arg, struct gr_redis *sess
 void gr_face_kill(void *host, struct gr_redis *session)
 {
     struct gr_server *server = host;
-    client_close(find(&server->clients, (uint32_t)gr_redis_id(session)));
+    gr_client_close(find(&server->clients, (uint32_t)gr_redis_id(session)));
 }
 
 void *gr_clients_wake(struct gr_server *server, uint64_t id)
@@ -336,7 +325,7 @@ static struct gr_client *client_new(struct gr_server *server)
     memset(client, 0, sizeof(*client));
     client->server = server;
     client->handles = HANDLES;
-    gr_writer_init(&client->withheld, HARD_BYTES_MAX);
+    gr_writer_init(&client->withheld, SIZE_MAX);
     gr_stream_init(&client->stream, &server->loop, &server->pool, &stream_calls);
     gr_assert(uv_timer_init(&server->loop, &client->timer) == 0);
     client->timer.data = client;
@@ -387,7 +376,7 @@ static void client_refuse(struct gr_client *client)
     gr_writer_init(&client->refusal, 256);
     client->protocol->write_refusal(&client->refusal, GR_REFUSAL_FULL);
     gr_stream_flush(&client->stream, &client->refusal);
-    client_close(client);
+    gr_client_close(client);
 }
 
 // client-5, client-6, client-8.
@@ -430,7 +419,7 @@ static void on_connection(uv_stream_t *socket, int status)
     struct gr_client *client = client_new(server);
     client->protocol = &listener->port->protocol;
     if (uv_accept(socket, (uv_stream_t *)&client->stream.tcp) != 0) {
-        client_close(client);
+        gr_client_close(client);
         return;
     }
     gr_stream_tune(&client->stream);
@@ -536,7 +525,7 @@ void gr_clients_drain(struct gr_server *server)
 void gr_clients_end(struct gr_server *server)
 {
     for (struct gr_list_node *at = server->clients.all.first; at != NULL; at = at->after)
-        client_close(GR_CONTAINER(at, struct gr_client, in_all));
+        gr_client_close(GR_CONTAINER(at, struct gr_client, in_all));
 }
 
 void gr_clients_deinit(struct gr_server *server)
@@ -569,17 +558,10 @@ void gr_clients_acked(struct gr_server *server, uint64_t ticket, uint8_t acks, u
     touch(client);
 }
 
-void gr_clients_caught_up(struct gr_server *server)
-{
-    for (struct gr_list_node *at = server->clients.all.first; at != NULL; at = at->after)
-        if (GR_CONTAINER(at, struct gr_client, in_all)->withheld.size > 0)
-            touch(GR_CONTAINER(at, struct gr_client, in_all));
-}
-
 static void take_withheld(struct gr_client *client)
 {
     struct gr_writer input = client->withheld;
-    gr_writer_init(&client->withheld, HARD_BYTES_MAX);
+    gr_writer_init(&client->withheld, SIZE_MAX);
     on_bytes(&client->stream, gr_writer_bytes(&input));
     gr_writer_deinit(&input);
     if (client->stream.input_ended && client->withheld.size == 0 && !client->stream.closing)
@@ -602,7 +584,7 @@ static void settle(struct gr_client *client)
     if (out->size > 0 && !stream->writing)
         touch(client); // Answers that needed no step: the next round sends them.
     if (state.closing && (client->lost || gr_stream_await_sent(stream, out)))
-        client_close(client);
+        gr_client_close(client);
     else
         gr_stream_read(stream, may_read(client, &state));
 }
@@ -650,71 +632,6 @@ bool gr_clients_flush(struct gr_server *server)
     gr_redis_budget_resume(&clients->shared.budget, resume);
     gr_io_threads_flush(&clients->io);
     return clients->dirty.count > 0;
-}
-
-// The others wait for this one, it is read, and nothing comes.
-static bool is_stuck(struct gr_client *client, uint64_t now)
-{
-    size_t unread = state_of(client).unread;
-    if (unread != client->unread_last || !wants_input(client))
-        client->unread_since_ms = now;
-    client->unread_last = unread;
-    return now - client->unread_since_ms > PRESSED_MS;
-}
-
-static void close_slow(struct gr_client *client, const char *why, size_t bytes)
-{
-    char address[64];
-    gr_stream_address(&client->stream, true, address, sizeof(address));
-    gr_log(GR_LOG_WARN, "%s client %s: connection closed: %s (%zu bytes)", client->protocol->name,
-        address, why, bytes);
-    client_close(client);
-}
-
-// The timeouts of its protocol. False: it has read nothing for too long.
-static bool is_in_time(struct gr_client *client, uint64_t now)
-{
-    if (client->protocol->look == NULL)
-        return true;
-    size_t size = output_of(client)->size;
-    bool stays = client->protocol->look(client->session,
-        client->lost ? UINT64_MAX : now - client->unsent_since_ms, client->stream.reading);
-    if (output_of(client)->size != size || state_of(client).closing)
-        touch(client);
-    return stays || client->lost;
-}
-
-void gr_clients_look(struct gr_server *server)
-{
-    uint64_t now = uv_now(&server->loop);
-    gr_face_look(server);
-    for (struct gr_list_node *at = server->clients.all.first; at != NULL; at = at->after) {
-        struct gr_client *client = GR_CONTAINER(at, struct gr_client, in_all);
-        if (client->stream.closing)
-            continue;
-        if (gr_redis_awaits_replicas(client->commands) &&
-            (client->ended || gr_stream_peer_closed(&client->stream))) { // client-7
-            gr_redis_timer(client->commands);
-            touch(client);
-        }
-        size_t unsent = gr_stream_unsent(&client->stream, output_of(client));
-        if (unsent != client->unsent_last && gr_stream_held(&client->stream) > 0)
-            touch(
-                client); // An I/O thread does not report partial progress, so count its bytes again.
-        if (unsent != client->unsent_last || unsent == 0)
-            client->unsent_since_ms = now;
-        client->unsent_last = unsent;
-        bool pressed = server->clients.pressure > 0;
-        bool slow = unsent > (pressed ? PRESSED_BYTES : SLOW_BYTES) &&
-                    now - client->unsent_since_ms > (pressed ? PRESSED_MS : SLOW_MS);
-        if (slow || unsent > HARD_BYTES_MAX || !is_in_time(client, now))
-            close_slow(client, "slow client with too many unread replies", unsent);
-        else if (client == server->clients.favoured && is_stuck(client, now))
-            close_slow(client, "incomplete command stalled while client_memory is full",
-                client->unread_last);
-    }
-    gr_clients_press(server);
-    gr_scripts_trim(&server->clients.scripts);
 }
 
 uint64_t gr_clients_commands(const struct gr_server *server)

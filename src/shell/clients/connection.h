@@ -1,4 +1,4 @@
-// A client connection, for client.c and pressure.c. The rules are those of client.c.
+// A client connection, for the files of this folder. The rules are those of client.c.
 #ifndef GR_SHELL_CONNECTION_H
 #define GR_SHELL_CONNECTION_H
 
@@ -29,6 +29,13 @@ struct gr_client {
     size_t unread_last;
     uint64_t unread_since_ms;
 };
+
+void gr_client_close(struct gr_client *client);
+
+static inline struct gr_writer *output_of(const struct gr_client *client)
+{
+    return client->protocol->output(client->session);
+}
 
 static inline struct gr_session_state state_of(const struct gr_client *client)
 {

@@ -23,7 +23,10 @@
 #include "shell/os/machine.h"
 
 enum { CONFIRM_MS = 2000, CATCH_UP_MS = 5000, RELAYS_MAX = 8, GREETING_BYTES = 64 << 10 };
-enum { ECHO_ID = 0 }; // No round has this number.
+enum {
+    ECHO_ID = 0,           // No round has this number.
+    PAUSE_MS = CONFIRM_MS, // without a look
+};
 
 // The catalogs precede the entries that they override (registry-3).
 static const enum gr_fact_kind kinds[] = {
@@ -107,7 +110,7 @@ static void end_round(struct gr_server *server)
     spread->ended = spread->begun;
     if (spread->unsent.map.count > 0)
         begin_round(server);
-    spread->on_confirmed(server);
+    spread->on_progress(server);
 }
 
 static void on_timeout(uv_timer_t *timer)
@@ -227,12 +230,15 @@ static bool is_alone(const struct gr_server *server)
 void gr_spread_catch_up(struct gr_server *server, bool expects_links)
 {
     struct gr_spread *spread = &server->spread;
+    if (spread->is_caught_up)
+        return;
     bool waits = is_alone(server) || expects_links;
     for (uint16_t m = 1; m < server->links.count; m++)
         waits |= gr_links_version(server, m) != 0 && spread->greeting[m] != GR_GREETING_RECEIVED;
     if (waits && uv_now(&server->loop) - spread->since_ms < CATCH_UP_MS)
         return;
     spread->is_caught_up = true;
+    spread->on_progress(server);
     if (is_alone(server))
         gr_log(GR_LOG_WARN,
             "no member was reachable within %d s: this node uses its stored users, bucket "
@@ -251,7 +257,7 @@ void gr_spread_init(struct gr_server *server)
 {
     gr_assert(uv_timer_init(&server->loop, &server->spread.timer) == 0);
     server->spread.timer.data = server;
-    server->spread.since_ms = uv_now(&server->loop);
+    server->spread.since_ms = server->spread.awake_ms = uv_now(&server->loop);
 }
 
 void gr_spread_begin(struct gr_server *server)
@@ -263,7 +269,7 @@ void gr_spread_begin(struct gr_server *server)
 }
 
 // spread-6.
-void gr_spread_resume(struct gr_server *server)
+static void resume(struct gr_server *server)
 {
     const uint64_t *id = server->talks.members.member;
     gr_spread_begin(server);
@@ -273,6 +279,21 @@ void gr_spread_resume(struct gr_server *server)
         if (send_to(server, m, &echo))
             server->spread.greeting[m] = GR_GREETING_ECHO;
     }
+    gr_spread_catch_up(server, false);
+}
+
+void gr_spread_look(struct gr_server *server)
+{
+    uint64_t now_ms = uv_now(&server->loop), last_ms = server->spread.awake_ms;
+    server->spread.awake_ms = now_ms;
+    if (now_ms - last_ms > PAUSE_MS && server->serving)
+        resume(server);
+}
+
+bool gr_spread_is_resuming(struct gr_server *server)
+{
+    gr_spread_look(server);
+    return server->serving && !server->spread.is_caught_up;
 }
 
 void gr_spread_close(struct gr_server *server)
