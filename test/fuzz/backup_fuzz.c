@@ -43,8 +43,8 @@ static bool read_file(struct gr_bytes file)
     uint64_t keys = 0;
     gr_archive_init(&archive);
     while ((record = gr_archive_read(&archive, &input)) < GR_ARCHIVE_END)
-        if (record == GR_ARCHIVE_CHUNK)
-            keys += check_entries(gr_writer_bytes(&archive.entries), true);
+        if (record == GR_ARCHIVE_CHUNK) // An amendment repeats keys (archive-4).
+            keys += check_entries(gr_writer_bytes(&archive.entries), true) * !archive.amends;
     gr_assert(keys == archive.keys && (record == GR_ARCHIVE_BAD) == (archive.why[0] != 0));
     gr_assert(record == GR_ARCHIVE_BAD || archive.size == file.size);
     gr_archive_deinit(&archive);

@@ -181,9 +181,9 @@ static void test_malformed(void **state)
             &arena, &talk),
         GR_OK);
     // A type of a later program, whatever it says; a kind of fact of one is a fact like any other.
-    assert_int_equal(gr_talk_decode(gr_bytes("\x0c\x01zz", 4), &arena, &talk), GR_ERR_FORMAT);
+    assert_int_equal(gr_talk_decode(gr_bytes("\x0e\x01zz", 4), &arena, &talk), GR_ERR_FORMAT);
     assert_int_equal(gr_talk_decode(gr_bytes("\xff\x01", 2), &arena, &talk), GR_ERR_FORMAT);
-    assert_int_equal(gr_talk_decode(gr_bytes("\x0c", 1), &arena, &talk), GR_ERR_MALFORMED);
+    assert_int_equal(gr_talk_decode(gr_bytes("\x0e", 1), &arena, &talk), GR_ERR_MALFORMED);
     assert_int_equal(
         gr_talk_decode(
             gr_bytes("\x05\x01\x01\xc8\x03\x00\x00\x00\x00\x00\x00\x00\x05\x01x\x00", 16), &arena,
