@@ -242,6 +242,7 @@ static enum gr_err open_run(struct gr_server *server, char *ret_why, size_t why_
         .buffer_bytes = server->memtable_bytes,
         .reserve_bytes = server->space.reserve,
         .is_narrow = gr_space_is_narrow(server),
+        .has_log = gr_switch_spoken(server) >= GR_SPOKEN_REDO_LOG,
         .table_files = server->space.table_files,
         .partitions = server->cluster.partitions,
         .loop = &server->loop,
@@ -269,7 +270,6 @@ static enum gr_err open_run(struct gr_server *server, char *ret_why, size_t why_
         gr_storage_close(storage);
         return err;
     }
-    gr_storage_keep(storage);
     server->storage = storage;
     server->node = node;
     uv_update_time(&server->loop); // The start may have taken long.

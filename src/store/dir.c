@@ -10,6 +10,8 @@
 #include <sys/statvfs.h>
 #include <unistd.h>
 
+#include "store/redo_log.h"
+
 enum { ROOM_BYTES_MIN = 1 << 20 };
 
 static enum gr_err refuse(int number, const char *dir, char *ret_why, size_t why_size)
@@ -54,7 +56,9 @@ enum gr_err gr_store_dir_look(const char *dir, char *ret_why, size_t why_size)
     errno = 0;
     while ((item = readdir(list)) != NULL) {
         current |= strcmp(item->d_name, "CURRENT") == 0;
-        data |= ends_with(item->d_name, ".sst") || ends_with(item->d_name, ".log");
+        data |= ends_with(item->d_name, ".sst") || ends_with(item->d_name, ".log") ||
+                strcmp(item->d_name, gr_redo_names[0]) == 0 ||
+                strcmp(item->d_name, gr_redo_names[1]) == 0;
         errno = 0;
     }
     int number = errno;

@@ -5,18 +5,21 @@ gr_store_sources = files(
     'journal.c',
     'manifest.c',
     'memory.c',
+    'redo_frames.c',
+    'redo_log.c',
     'rescue.c',
     'rocksdb.c',
-    'rocksdb_batch.c',
+    'rocksdb_checkpoint.c',
     'rocksdb_options.c',
     'rocksdb_pace.c',
+    'rocksdb_read.c',
     'rocksdb_reclaim.c',
-    'rocksdb_scan.c',
-    'rocksdb_sync.c',
+    'rocksdb_write.c',
     'split.c',
     'status.c',
     'store.c',
     'wal.c',
+    'write_buffer.c',
 )
 
 # Debian's librocksdb-dev ships no pkg-config file.
@@ -26,10 +29,7 @@ if not cc.has_function('rocksdb_disable_manual_compaction', dependencies: rocksd
     error('Gramme needs RocksDB 7.8 or later. See docs/installation.md for the supported systems.')
 endif
 
-# RocksDB's own C++ runtime, for rocksdb_sync.c. The full file name needs no C++ development package.
-cxx_runtime_dep = declare_dependency(link_args: '-l:libstdc++.so.6')
-
-gr_store_deps = [gr_base_dep, rocksdb_dep, dependency('liblz4'), cxx_runtime_dep, thread_dep]
+gr_store_deps = [gr_base_dep, rocksdb_dep, dependency('liblz4'), thread_dep]
 gr_store_lib = static_library(
     'gr_store',
     gr_store_sources,

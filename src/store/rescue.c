@@ -199,6 +199,8 @@ static enum gr_err rescue_files(struct rescue *rescue)
     enum gr_err err = GR_OK;
     for (const struct dirent *item; err == GR_OK && (item = readdir(list)) != NULL;) {
         bool is_log = has_suffix(item->d_name, ".log");
+        rescue->file_count += strcmp(item->d_name, gr_redo_names[0]) == 0 ||
+                              strcmp(item->d_name, gr_redo_names[1]) == 0;
         if (!is_log && !has_suffix(item->d_name, ".sst"))
             continue;
         rescue->file_count++;
@@ -228,6 +230,10 @@ static enum gr_err finish(struct rescue *rescue)
         name_table(rescue, table, false, from);
         name_table(rescue, table, true, to);
         number = rename(from, to) == 0 ? 0 : errno;
+    }
+    for (int i = 0; number == 0 && i < 2; i++) { // Whoever opens the copy replays the redo log.
+        number = link_file(rescue, gr_redo_names[i]);
+        number = number == ENOENT ? 0 : number;
     }
     if (number == 0)
         number = gr_manifest_write(rescue->copy, rescue->table, rescue->table_count);

@@ -7,10 +7,25 @@
 
 #include "base/arena.h"
 #include "base/bytes.h"
-#include "store/journal.h"
+#include "store/redo_log.h"
 #include "store/store.h"
+#include "store/write_buffer.h"
 
-enum { GR_ROCKS_TROUBLE_BYTES = 512, GR_ROCKS_LEVELS = 7 };
+enum { GR_ROCKS_TROUBLE_BYTES = 512, GR_ROCKS_LEVELS = 7, GR_ROCKS_READ_TIER_CACHE = 1 };
+
+// Lists of struct gr_row on their way to the redo log (rocksdb_write.c).
+struct gr_rocks_writes {
+    // Of the thread that applies.
+    struct gr_writer rows, split;
+    int64_t paced_until_ns;
+    // Under `lock`.
+    struct gr_writer unsynced;
+    struct gr_writer ended; // what the frozen buffer's generation has not synced
+    bool has_ended;         // The log does not say so yet.
+    uint64_t logged_bytes;  // of the active buffer's generation
+    // Under sync_lock.
+    struct gr_writer syncing;
+};
 
 struct gr_rocks {
     struct gr_store base;
@@ -22,24 +37,33 @@ struct gr_rocks {
     _Atomic uint64_t cache_bytes; // its capacity so far
     rocksdb_env_t *env;
     rocksdb_readoptions_t *read_any, *read_cached;
-    rocksdb_writeoptions_t *write_now, *write_patiently;
-    rocksdb_writebatch_t *scratch; // of the thread that applies
-    struct gr_rocks_row *row;      // the same
-    uint32_t row_count, row_room;
-    struct gr_writer split;      // the same
-    struct gr_journal journal;   // the same
-    char kept[8];                // first bytes of keys that go through it
-    struct gr_journal_rows told; // where nothing may be written: what the journal says
-    _Atomic uint64_t applied;
+    rocksdb_writeoptions_t *write_synced, *write_unlogged;
+    char *dir;
     _Atomic int broken; // enum gr_err of store-5, GR_OK while whole
-    _Atomic bool syncs; // the log is being synced, and `broken` follows if that fails
-    pthread_mutex_t sync_lock;
-    uint64_t synced;          // under sync_lock
-    pthread_mutex_t log_lock; // taken after sync_lock
-    size_t log_buffered;      // under log_lock: what the log's buffer holds, or more
-    uint64_t errors;          // of work in the background, as they were counted last
-    uint64_t buffer_bytes;    // of all memtables
-    _Atomic bool is_narrow;   // see gr_store_narrow
+    uint64_t errors;    // of work in the background, as they were counted last
+
+    pthread_mutex_t sync_lock; // taken first
+    struct gr_redo_log log;
+    struct gr_rocks_writes writes;
+
+    pthread_mutex_t lock;
+    pthread_cond_t changed;
+    struct gr_write_buffer *active, *frozen; // `frozen` may be NULL
+    uint64_t applied;                        // the number of the last batch
+    _Atomic uint64_t releases;               // of frozen buffers
+    uint64_t checkpoints;                    // that are complete
+    bool may_freeze;                         // No checkpoint is under way.
+    bool wants_log, is_logged;               // The latter changes under both locks.
+    bool is_closing, has_stopped;            // the thread
+
+    pthread_t checkpointer;
+    bool has_thread;
+    uint64_t checkpoint; // the last generation that the tables have; of that thread
+
+    uint64_t buffer_bytes;         // of both buffers
+    uint64_t generation_bytes;     // of one
+    _Atomic uint64_t first_tables; // in level 0, at the last look
+    _Atomic bool is_narrow;        // see gr_store_narrow
     rocksdb_compactionfilter_t *pace;
     _Atomic bool may_pause;
     _Atomic bool lacks_space; // is_narrow follows it when no reclaim is running
@@ -67,42 +91,58 @@ rocksdb_readoptions_t *gr_rocks_reading(void);
 void gr_rocks_silence(rocksdb_options_t *options);
 void gr_rocks_grow_cache(
     struct gr_rocks *rocks); // before a read that may load blocks, on any thread
-// With those options. If it sets *ret_status, the caller still closes a result that is not NULL.
-rocksdb_t *gr_rocks_open_writable(const struct gr_rocks *rocks, const char *dir, char **ret_status);
+rocksdb_t *gr_rocks_open_writable(const struct gr_rocks *rocks, char **ret_status);
 struct gr_rocks_levels {
     uint8_t compact_tables, slow_tables, stop_tables; // in level 0
     uint8_t base_buffers;                             // the size of the base level, in buffer_bytes
-    uint8_t ratio;                                    // of the sizes of two levels
 };
+enum { GR_ROCKS_LEVEL_RATIO = 5 }; // of the sizes of two levels
 const struct gr_rocks_levels *gr_rocks_levels(const struct gr_rocks *rocks);
 void gr_rocks_apply_levels(struct gr_rocks *rocks); // to the open store; it waits for the disk
-uint64_t gr_rocks_first_tables(rocksdb_t *db);      // in level 0
 
 // rocksdb_pace.c. Compactions do not pause before the first look.
 void gr_rocks_pace_init(struct gr_rocks *rocks);
 void gr_rocks_pace_look(struct gr_rocks *rocks);
 
-// rocksdb_batch.c: what is written next, in rocks->scratch.
-void gr_rocks_batch_clear(struct gr_rocks *rocks);
-[[nodiscard]] enum gr_err gr_rocks_batch_fill(
-    struct gr_rocks *rocks, const struct gr_store_batch *batch);
-void gr_rocks_put(void *host, struct gr_bytes key, struct gr_bytes value);
-void gr_rocks_remove(void *host, struct gr_bytes key);
+// rocksdb_write.c
+void gr_rocks_writes_init(struct gr_rocks *rocks);
+void gr_rocks_writes_deinit(struct gr_rocks *rocks);
+enum gr_err gr_rocks_apply(
+    struct gr_store *store, const struct gr_store_batch *batch, bool patient, uint64_t *ret_number);
+enum gr_err gr_rocks_sync(struct gr_store *store, uint64_t *ret_number);
+enum gr_err gr_rocks_sync_locked(struct gr_rocks *rocks, uint64_t *ret_number); // with sync_lock
+// Ends the generation. The caller has the lock, and may_freeze is set.
+void gr_rocks_freeze(struct gr_rocks *rocks);
+// GR_OK, GR_ERR_BUSY or GR_ERR_STALLED, as for gr_store_look.
+enum gr_err gr_rocks_admission(struct gr_rocks *rocks);
+// Takes the errno of a function of redo_log.h. A failure breaks the store.
+enum gr_err gr_rocks_log_result(struct gr_rocks *rocks, int error);
+
+// rocksdb_checkpoint.c
+// Replays the journal and the redo log, and starts the thread. A failure is in `trouble`.
+[[nodiscard]] enum gr_err gr_rocks_recover(
+    struct gr_rocks *rocks, const struct gr_store_options *options);
+void gr_rocks_checkpoints_stop(struct gr_rocks *rocks);
+// Waits until RocksDB has all batches so far.
+enum gr_err gr_rocks_drain(struct gr_rocks *rocks);
+// Writes a list of struct gr_row to RocksDB and to its log, and syncs that.
+enum gr_err gr_rocks_write_rows(struct gr_rocks *rocks, struct gr_bytes rows);
+bool gr_rocks_is_own_key(struct gr_bytes key);
+void gr_rocks_begin_log(struct gr_store *store);
+enum gr_err gr_rocks_copy(struct gr_store *store, const char *dir);
 
 // store-5: only the first failure counts, and anything that is not known to be harmless breaks.
 enum gr_err gr_rocks_breaks(struct gr_rocks *rocks, enum gr_err err);
 void gr_rocks_say(struct gr_rocks *rocks, const char *words); // for `trouble`
 // Classes a status, keeps its words for `trouble`, and frees it.
 enum gr_err gr_rocks_failed(struct gr_rocks *rocks, char *status, enum gr_err incomplete);
-// The first row that the journal tells of a key that is not below that one.
-uint32_t gr_rocks_find_told(const struct gr_rocks *rocks, struct gr_bytes key);
 
-// rocksdb_sync.c: syncs the part of the log that has been flushed. Returns NULL, or an error text
-// in the form of the C API, which the caller frees.
-char *gr_rocks_sync_log(rocksdb_t *db);
-
-// rocksdb_scan.c, as in struct gr_store_engine.
-rocksdb_readoptions_t *gr_rocks_reading_in(struct gr_store_snapshot *snapshot);
+// rocksdb_read.c, as in struct gr_store_engine.
+enum gr_err gr_rocks_get(struct gr_store *store, struct gr_bytes key, enum gr_store_read mode,
+    struct gr_store_value *ret_value);
+void gr_rocks_value_done(struct gr_store *store, struct gr_store_value *value);
+enum gr_err gr_rocks_snapshot_get(struct gr_store *store, struct gr_store_snapshot *snapshot,
+    struct gr_bytes key, struct gr_store_value *ret_value);
 struct gr_store_snapshot *gr_rocks_snapshot_open(struct gr_store *store);
 void gr_rocks_snapshot_close(struct gr_store *store, struct gr_store_snapshot *snapshot);
 struct gr_store_scan *gr_rocks_scan_open(struct gr_store *store, struct gr_store_snapshot *snapshot,

@@ -1,15 +1,12 @@
 // The RocksDB options for a store; see rocksdb.c for the behavior that the engine relies on.
 //
-// Limits: cache_bytes for blocks, indexes and filters; buffer_bytes for
-// memtables; twice that for the write-ahead log; table_files open tables; 2 background threads. A small
-// reserve_bytes lowers the sizes of memtables, tables and compactions.
+// A small reserve_bytes lowers the sizes of write buffers, tables and compactions.
+#include <inttypes.h>
 #include <stdatomic.h>
 #include <stdio.h>
-#include <stdlib.h>
 #include <sys/resource.h>
 #include <unistd.h>
 
-#include "store/dir.h"
 #include "store/manifest.h"
 #include "store/rocks.h"
 #include "store/split.h"
@@ -20,25 +17,20 @@ enum {
     CACHE_BYTES_PER_READ = 16 << 10,
     BUFFER_BYTES_DEFAULT = 64 << 20,
     BUFFER_BYTES_MIN = 256 << 10,
-    BUFFER_PARTS = 2,  // one is filled while the other is written out
-    MEMTABLES_MIN = 2, // in a part
-    MEMTABLE_BYTES_MAX = 8 << 20,
+    BUFFER_PARTS = 2,         // one is filled while the other is written out
     BLOCK_BYTES = 4 << 10,    // an uncached read decompresses one
     METADATA_BYTES = 4 << 10, // a part of an index or a filter
     TABLE_SYNC_BYTES = 1 << 20,
     LOG_FILE_BYTES_MAX = 1 << 20,
     MANIFEST_BYTES_MAX = 16 << 20,
     LOG_LEVEL_HEADER = 5,
-    READ_TIER_CACHE = 1,
     RESERVE_BYTES_MIN = 16 << 20,
     TABLE_BYTES_MAX = 64 << 20, // RocksDB's default
-    REPLAY_TABLES = 2,          // more in level 0 start a compaction even during a restart
+    NEVER_TABLES = 1 << 20,
     COMPACTION_READ_BYTES = 256 << 10,
     COMPACTOR_NICE = 2, // two thirds of another thread's share of a busy CPU
     REPLAY_NICE = 5,    // a third of it
 };
-
-static const double buffer_filter_share = 0.05; // of a memtable, in addition
 
 void gr_rocks_silence(rocksdb_options_t *options)
 {
@@ -98,9 +90,10 @@ static void set_table_options(struct gr_rocks *rocks, uint64_t cache_bytes)
 }
 
 // Wide levels halve the bytes that compactions write, but one compaction needs about twice the free space.
+// Both have one ratio. Another ratio would change the targets of all levels at once.
 const struct gr_rocks_levels *gr_rocks_levels(const struct gr_rocks *rocks)
 {
-    static const struct gr_rocks_levels wide = {12, 28, 44, 4, 5}, narrow = {2, 10, 18, 2, 10};
+    static const struct gr_rocks_levels wide = {12, 28, 44, 4}, narrow = {2, 10, 18, 2};
     return atomic_load(&rocks->is_narrow) ? &narrow : &wide;
 }
 
@@ -108,44 +101,26 @@ static void set_levels(struct gr_rocks *rocks)
 {
     const struct gr_rocks_levels *levels = gr_rocks_levels(rocks);
     rocksdb_options_set_level0_file_num_compaction_trigger(rocks->options, levels->compact_tables);
-    rocksdb_options_set_level0_slowdown_writes_trigger(rocks->options, levels->slow_tables);
-    rocksdb_options_set_level0_stop_writes_trigger(rocks->options, levels->stop_tables);
+    // rocksdb_write-4.
+    rocksdb_options_set_level0_slowdown_writes_trigger(rocks->options, NEVER_TABLES);
+    rocksdb_options_set_level0_stop_writes_trigger(rocks->options, NEVER_TABLES);
+    rocksdb_options_set_soft_pending_compaction_bytes_limit(rocks->options, 0);
+    rocksdb_options_set_hard_pending_compaction_bytes_limit(rocks->options, 0);
     rocksdb_options_set_max_bytes_for_level_base(
         rocks->options, levels->base_buffers * rocks->buffer_bytes);
-    rocksdb_options_set_max_bytes_for_level_multiplier(rocks->options, levels->ratio);
-}
-
-struct named_number {
-    const char *name;
-    uint64_t number;
-};
-
-static char *change_options(rocksdb_t *db, const struct named_number *option, size_t count)
-{
-    enum { OPTIONS_MAX = 5 };
-    char text[OPTIONS_MAX][24], *status = NULL;
-    const char *names[OPTIONS_MAX], *values[OPTIONS_MAX];
-    gr_assert(count <= OPTIONS_MAX);
-    for (size_t i = 0; i < count; i++) {
-        (void)snprintf(text[i], sizeof text[i], "%llu", (unsigned long long)option[i].number);
-        names[i] = option[i].name;
-        values[i] = text[i];
-    }
-    rocksdb_set_options(db, (int)count, names, values, &status);
-    return status;
+    rocksdb_options_set_max_bytes_for_level_multiplier(rocks->options, GR_ROCKS_LEVEL_RATIO);
 }
 
 void gr_rocks_apply_levels(struct gr_rocks *rocks)
 {
     const struct gr_rocks_levels *levels = gr_rocks_levels(rocks);
-    const struct named_number options[] = {
-        {"level0_file_num_compaction_trigger", levels->compact_tables},
-        {"level0_slowdown_writes_trigger", levels->slow_tables},
-        {"level0_stop_writes_trigger", levels->stop_tables},
-        {"max_bytes_for_level_base", levels->base_buffers * rocks->buffer_bytes},
-        {"max_bytes_for_level_multiplier", levels->ratio}};
-    // The options are in effect even if their file could not be written.
-    rocksdb_free(change_options(rocks->db, options, GR_COUNT(options)));
+    char tables[24], bytes[24], *status = NULL;
+    snprintf(tables, sizeof tables, "%u", levels->compact_tables);
+    snprintf(bytes, sizeof bytes, "%" PRIu64, levels->base_buffers * rocks->buffer_bytes);
+    const char *names[] = {"level0_file_num_compaction_trigger", "max_bytes_for_level_base"};
+    rocksdb_set_options(
+        rocks->db, GR_COUNT(names), names, (const char *[]){tables, bytes}, &status);
+    rocksdb_free(status); // The options are in effect even if their file could not be written.
 }
 
 struct nice_call {
@@ -197,12 +172,11 @@ static void replay_log(void *argument)
     replay->db = rocksdb_open(replay->options, replay->dir, replay->status);
 }
 
-// The replay of the log can take seconds. Other nodes on this host serve this node's clients meanwhile.
+// The replay of RocksDB's own log can take seconds. Other nodes on this host serve this node's clients meanwhile.
 // RocksDB's timer thread starts here and keeps the priority. It only flushes RocksDB's own diagnostic log.
-static rocksdb_t *open_and_replay(
-    const rocksdb_options_t *options, const char *dir, char **ret_status)
+rocksdb_t *gr_rocks_open_writable(const struct gr_rocks *rocks, char **ret_status)
 {
-    struct replay replay = {.options = options, .dir = dir};
+    struct replay replay = {.options = rocks->options, .dir = rocks->dir};
     replay.status = ret_status;
     call_at_low_priority((struct nice_call){REPLAY_NICE, replay_log, &replay});
     return replay.db;
@@ -210,66 +184,13 @@ static rocksdb_t *open_and_replay(
 
 // The log, a flush and one compaction must fit into the reserve together. A manual compaction adds
 // tables until it exceeds max_compaction_bytes, so it can reach twice that size. Returns the limit for
-// the memtables.
+// the write buffers.
 static uint64_t fit_reserve(rocksdb_options_t *options, uint64_t reserve)
 {
     reserve = GR_MAX(reserve, RESERVE_BYTES_MIN);
     rocksdb_options_set_target_file_size_base(options, GR_MIN(reserve / 32, TABLE_BYTES_MAX));
     rocksdb_options_set_max_compaction_bytes(options, reserve / 6);
     return reserve / 8;
-}
-
-// An insert into a large memtable misses the CPU cache more often. A part is therefore made of several
-// small memtables, which are flushed into one table.
-static void set_memtables(rocksdb_options_t *options, uint64_t buffer_bytes)
-{
-    uint64_t part = buffer_bytes / BUFFER_PARTS;
-    int count = GR_MAX((int)((part + MEMTABLE_BYTES_MAX - 1) / MEMTABLE_BYTES_MAX), MEMTABLES_MIN);
-    rocksdb_options_set_write_buffer_size(options, part / (uint64_t)count);
-    rocksdb_options_set_min_write_buffer_number_to_merge(options, count);
-    rocksdb_options_set_max_write_buffer_number(options, BUFFER_PARTS * count);
-}
-
-uint64_t gr_rocks_first_tables(rocksdb_t *db)
-{
-    char *text = rocksdb_property_value(db, "rocksdb.num-files-at-level0");
-    gr_assert(text != NULL);
-    uint64_t tables = strtoull(text, NULL, 10);
-    rocksdb_free(text);
-    return tables;
-}
-
-// The number of tables in level 0 that starts a compaction until the store is closed.
-static uint64_t trigger_after_replay(rocksdb_t *db, uint64_t usual)
-{
-    uint64_t tables = gr_rocks_first_tables(db);
-    return tables >= usual + REPLAY_TABLES ? usual : GR_MAX(tables + 1, usual);
-}
-
-// Replaying the log writes a table for each memtable. These tables would start a compaction just when the node
-// has to catch up. The replay therefore uses memtables of the size of a whole part, and tolerates more tables.
-rocksdb_t *gr_rocks_open_writable(const struct gr_rocks *rocks, const char *dir, char **ret_status)
-{
-    rocksdb_options_t *options = rocks->options;
-    size_t bytes = rocksdb_options_get_write_buffer_size(options);
-    size_t count = (size_t)rocksdb_options_get_min_write_buffer_number_to_merge(options);
-    // Both need spare disk space. The next log preallocates the size of a memtable. A new store has no log to
-    // replay. It skips the check for that space, which can make the file system discard a gigabyte.
-    bool is_new = gr_store_dir_look(dir, NULL, 0) == GR_ERR_NOT_FOUND;
-    if (is_new || !gr_store_dir_has(dir, rocks->slack_bytes))
-        return open_and_replay(options, dir, ret_status);
-    uint8_t tables = gr_rocks_levels(rocks)->compact_tables;
-    rocksdb_options_set_write_buffer_size(options, bytes * count);
-    rocksdb_options_set_level0_file_num_compaction_trigger(options, tables + REPLAY_TABLES);
-    rocksdb_t *db = open_and_replay(options, dir, ret_status);
-    rocksdb_options_set_write_buffer_size(options, bytes);
-    rocksdb_options_set_level0_file_num_compaction_trigger(options, tables);
-    if (db == NULL)
-        return NULL;
-    const struct named_number usual[] = {{"write_buffer_size", bytes},
-        {"level0_file_num_compaction_trigger", trigger_after_replay(db, tables)}};
-    *ret_status = change_options(db, usual, GR_COUNT(usual));
-    return db;
 }
 
 void gr_rocks_set_options(struct gr_rocks *rocks, const struct gr_store_options *options)
@@ -285,7 +206,7 @@ void gr_rocks_set_options(struct gr_rocks *rocks, const struct gr_store_options 
     rocks->options = rocksdb_options_create();
     // These have no setters of their own. A reader that lets go last leaves the deleting to another
     // thread; and the search for a row's place begins where the last row of its kind went, which
-    // rocksdb_batch.c makes worth while. A compaction filter would turn on periodic compactions.
+    // suits the sorted rows of a checkpoint. A compaction filter would turn on periodic compactions.
     static const char named[] = "avoid_unnecessary_blocking_io=true;periodic_compaction_seconds=0;"
                                 "memtable_insert_with_hint_prefix_extractor=fixed:1";
     char *status = NULL;
@@ -298,6 +219,7 @@ void gr_rocks_set_options(struct gr_rocks *rocks, const struct gr_store_options 
         buffer_bytes = GR_MIN(buffer_bytes, limit);
     }
     rocks->buffer_bytes = buffer_bytes;
+    rocks->generation_bytes = buffer_bytes / BUFFER_PARTS;
     rocks->slack_bytes = 5 * buffer_bytes;
     atomic_store(&rocks->is_narrow, options->is_narrow);
     atomic_store(&rocks->lacks_space, options->is_narrow);
@@ -306,16 +228,14 @@ void gr_rocks_set_options(struct gr_rocks *rocks, const struct gr_store_options 
     set_table_options(rocks, cache_bytes);
     gr_split_set_merge_operator(rocks->options);
     gr_rocks_pace_init(rocks);
-    gr_writer_init(&rocks->split, SIZE_MAX);
     rocksdb_options_set_create_if_missing(rocks->options, options->create);
-    rocksdb_options_set_manual_wal_flush(rocks->options, 1);
     rocksdb_options_set_wal_recovery_mode(rocks->options, rocksdb_point_in_time_recovery);
     rocksdb_options_set_paranoid_checks(rocks->options, !options->damaged);
     rocksdb_options_set_compression(rocks->options, rocksdb_lz4_compression);
-    set_memtables(rocks->options, buffer_bytes);
-    // Most keys that are read were not written just now: a filter says so sooner than a search.
-    rocksdb_options_set_memtable_prefix_bloom_size_ratio(rocks->options, buffer_filter_share);
-    rocksdb_options_set_memtable_whole_key_filtering(rocks->options, 1);
+    // A row takes less memory there than in a write buffer, so a generation becomes one table.
+    rocksdb_options_set_write_buffer_size(rocks->options, rocks->generation_bytes / 4 * 5);
+    rocksdb_options_set_max_write_buffer_number(rocks->options, BUFFER_PARTS);
+    rocksdb_options_set_allow_concurrent_memtable_write(rocks->options, 0);
     rocksdb_options_set_max_total_wal_size(rocks->options, 2 * buffer_bytes);
     rocksdb_options_set_level_compaction_dynamic_level_bytes(rocks->options, 1);
     rocksdb_options_set_max_background_jobs(rocks->options, 2);
@@ -337,9 +257,9 @@ void gr_rocks_set_options(struct gr_rocks *rocks, const struct gr_store_options 
 
     rocks->read_any = gr_rocks_reading();
     rocks->read_cached = gr_rocks_reading();
-    rocksdb_readoptions_set_read_tier(rocks->read_cached, READ_TIER_CACHE);
-    rocks->write_patiently = rocksdb_writeoptions_create();
-    rocks->write_now = rocksdb_writeoptions_create();
-    rocksdb_writeoptions_set_no_slowdown(rocks->write_now, 1);
-    rocks->scratch = rocksdb_writebatch_create();
+    rocksdb_readoptions_set_read_tier(rocks->read_cached, GR_ROCKS_READ_TIER_CACHE);
+    rocks->write_synced = rocksdb_writeoptions_create();
+    rocksdb_writeoptions_set_sync(rocks->write_synced, 1);
+    rocks->write_unlogged = rocksdb_writeoptions_create();
+    rocksdb_writeoptions_disable_WAL(rocks->write_unlogged, 1);
 }

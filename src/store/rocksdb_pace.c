@@ -8,8 +8,9 @@
 //   rocksdb_pace-2  It does not pause if level 0 has grown by SPARE_TABLES beyond the size that starts a compaction,
 //       or if disk space is low. Writes therefore slow down only if compaction at full speed cannot keep up.
 //
-// Owns: rocks->pace and rocks->may_pause.
+// Owns: rocks->pace, rocks->may_pause and rocks->first_tables.
 #include <stdatomic.h>
+#include <stdlib.h>
 #include <sys/resource.h>
 #include <time.h>
 
@@ -20,7 +21,7 @@ enum {
     ROW_BYTES = 64,        // that a row costs besides its key and value
     PAUSE_FACTOR = 3,
     PAUSE_NS_MAX = 50000000,
-    SPARE_TABLES = 3, // a restart can delay the start of a compaction by two tables
+    SPARE_TABLES = 3,
 };
 
 // Stores of one process share the compaction thread.
@@ -87,6 +88,10 @@ void gr_rocks_pace_init(struct gr_rocks *rocks)
 void gr_rocks_pace_look(struct gr_rocks *rocks)
 {
     uint64_t most = (uint64_t)gr_rocks_levels(rocks)->compact_tables + SPARE_TABLES;
-    atomic_store(&rocks->may_pause,
-        !atomic_load(&rocks->lacks_space) && gr_rocks_first_tables(rocks->db) < most);
+    char *text = rocksdb_property_value(rocks->db, "rocksdb.num-files-at-level0");
+    gr_assert(text != NULL);
+    uint64_t tables = strtoull(text, NULL, 10);
+    rocksdb_free(text);
+    atomic_store(&rocks->first_tables, tables);
+    atomic_store(&rocks->may_pause, !atomic_load(&rocks->lacks_space) && tables < most);
 }

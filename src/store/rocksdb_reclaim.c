@@ -14,6 +14,8 @@ static void *compact(void *arg)
 {
     struct gr_rocks *rocks = arg;
     struct gr_bytes from = rocks->reclaim_from, to = rocks->reclaim_to;
+    if (gr_rocks_drain(rocks) != GR_OK) // The deletes may be in the write buffer.
+        return NULL;
     rocksdb_compactoptions_t *options = rocksdb_compactoptions_create();
     rocksdb_compactoptions_set_exclusive_manual_compaction(options, 0);
     // With a compaction filter, the default would rewrite the last level a second time.
@@ -79,7 +81,7 @@ static uint64_t largest_compaction(struct gr_rocks *rocks, const uint64_t *level
     uint64_t base_max = levels->base_buffers * rocks->buffer_bytes, bytes = 0;
     int base = GR_ROCKS_LEVELS - 1;
     for (uint64_t size = level_bytes[base]; base > 1 && size > base_max; base--)
-        size /= levels->ratio;
+        size /= GR_ROCKS_LEVEL_RATIO;
     for (int level = 0; level <= base; level++)
         bytes += level_bytes[level];
     return bytes;

@@ -88,10 +88,9 @@ static bool unpack(const struct split *split, uint8_t *ret_body)
     return true;
 }
 
-struct gr_bytes gr_split_read(struct gr_bytes stored)
+static struct gr_bytes read_value(struct split split)
 {
     enum { LZ4_RATIO_MAX = 255 };
-    struct split split = parse(stored);
     size_t size = split.body_size <= LZ4_RATIO_MAX * split.payload.size ? split.body_size : 0;
     uint8_t *value = gr_hook_memory(NULL, split.header.size + size + 1);
     if (size > 0 && !unpack(&split, value + split.at)) // split-3
@@ -103,28 +102,51 @@ struct gr_bytes gr_split_read(struct gr_bytes stored)
     return gr_bytes(value, split.header.size + size);
 }
 
-// ---- the merge operator ------------------------------------------------------------------------
+struct gr_bytes gr_split_read(struct gr_bytes stored)
+{
+    return read_value(parse(stored));
+}
 
 // split-2.
+static struct split combine(struct gr_bytes stored, struct gr_bytes operand)
+{
+    struct split latest = parse(operand), base = parse(stored);
+    size_t from_end = latest.header.size - latest.at + latest.body_size;
+    if (!gr_split_is(stored) && stored.size >= from_end && from_end > 0)
+        base.payload = gr_bytes(stored.data + stored.size - from_end, latest.body_size);
+    latest.codec = base.codec;
+    latest.payload = base.payload;
+    return latest;
+}
+
+struct gr_bytes gr_split_read_merged(struct gr_bytes stored, struct gr_bytes operand)
+{
+    return read_value(combine(stored, operand));
+}
+
+struct gr_bytes gr_split_merge(struct gr_bytes stored, struct gr_bytes operand)
+{
+    struct split split = combine(stored, operand);
+    struct gr_writer out;
+    gr_writer_init(&out, SIZE_MAX);
+    write_front(&out, split.codec, split.header.size, split.at, split.body_size);
+    gr_write_bytes(&out, split.header);
+    gr_write_bytes(&out, split.payload);
+    return gr_writer_bytes(&out);
+}
+
+// ---- the merge operator ------------------------------------------------------------------------
+
 static char *merge(void *state, const char *key, size_t key_size, const char *old, size_t old_size,
     const char *const *operand, const size_t *operand_size, int count, unsigned char *ret_ok,
     size_t *ret_size)
 {
     (void)state, (void)key, (void)key_size;
-    struct gr_bytes stored = gr_bytes(old, old == NULL ? 0 : old_size);
-    struct split latest = parse(gr_bytes(operand[count - 1], operand_size[count - 1])),
-                 base = parse(stored);
-    size_t from_end = latest.header.size - latest.at + latest.body_size;
-    if (!gr_split_is(stored) && stored.size >= from_end && from_end > 0)
-        base.payload = gr_bytes(stored.data + stored.size - from_end, latest.body_size);
-    struct gr_writer out;
-    gr_writer_init(&out, SIZE_MAX);
-    write_front(&out, base.codec, latest.header.size, latest.at, latest.body_size);
-    gr_write_bytes(&out, latest.header);
-    gr_write_bytes(&out, base.payload);
+    struct gr_bytes merged = gr_split_merge(gr_bytes(old, old == NULL ? 0 : old_size),
+        gr_bytes(operand[count - 1], operand_size[count - 1]));
     *ret_ok = true;
-    *ret_size = out.size;
-    return (char *)out.data;
+    *ret_size = merged.size;
+    return (char *)merged.data;
 }
 
 static char *merge_operands(void *state, const char *key, size_t key_size,

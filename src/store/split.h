@@ -19,6 +19,10 @@ static inline bool gr_split_is(struct gr_bytes stored)
 void gr_split_write(struct gr_writer *out, struct gr_bytes value, struct gr_store_body body);
 // Returns the value in memory that the caller frees with gr_hook_memory.
 struct gr_bytes gr_split_read(struct gr_bytes stored);
+// Likewise, with the header of a merge operand.
+struct gr_bytes gr_split_read_merged(struct gr_bytes stored, struct gr_bytes operand);
+// Likewise, but the result is in the stored form.
+struct gr_bytes gr_split_merge(struct gr_bytes stored, struct gr_bytes operand);
 void gr_split_set_merge_operator(rocksdb_options_t *options);
 
 #endif

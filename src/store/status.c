@@ -60,12 +60,6 @@ static enum gr_err io_class(const char *text)
     return GR_ERR_IO;
 }
 
-bool gr_status_is_echo(const char *status)
-{
-    return begins(status, "IO error: Writer has previous error") ||
-           begins(status, "IO error: Seen error"); // RocksDB 9.10 and later
-}
-
 enum gr_err gr_status_class(const char *status, enum gr_err incomplete)
 {
     static const char io[] = "IO error: ", waits[] = "Result incomplete";

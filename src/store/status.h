@@ -8,7 +8,5 @@
 // at hand means by Incomplete: a write that would have had to wait, or a read whose answer is on
 // disk.
 [[nodiscard]] enum gr_err gr_status_class(const char *status, enum gr_err incomplete);
-// It says only that the same file has failed another thread, which was told why.
-bool gr_status_is_echo(const char *status);
 
 #endif

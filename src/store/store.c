@@ -93,15 +93,10 @@ bool gr_store_is_reclaiming(struct gr_store *store)
     return store->engine->is_reclaiming != NULL && store->engine->is_reclaiming(store);
 }
 
-void gr_store_keep(struct gr_store *store, const char *first)
+void gr_store_begin_log(struct gr_store *store)
 {
-    if (store->engine->keep != NULL)
-        store->engine->keep(store, first);
-}
-
-enum gr_err gr_store_settle(struct gr_store *store, struct gr_bytes from, struct gr_bytes to)
-{
-    return store->engine->settle != NULL ? store->engine->settle(store, from, to) : GR_OK;
+    if (store->engine->begin_log != NULL)
+        store->engine->begin_log(store);
 }
 
 struct gr_store_snapshot *gr_store_snapshot_open(struct gr_store *store)

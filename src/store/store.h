@@ -39,6 +39,7 @@ struct gr_store_options {
     uint64_t reserve_bytes;
     uint32_t table_files; // that may be open at once; 0 = GR_STORE_TABLE_FILES
     bool is_narrow;       // see gr_store_narrow
+    bool has_log;         // see gr_store_begin_log
     bool create;          // make the store when the directory holds none; else GR_ERR_NOT_FOUND
     bool read_only;       // nothing in the directory changes; apply and sync fail (GR_ERR_INVALID)
     bool damaged;         // with read_only: opened although not all of it can be
@@ -89,10 +90,8 @@ struct gr_store_engine {
     void (*scan_close)(struct gr_store_scan *scan);
     uint64_t (*scan_skipped)(struct gr_store_scan *scan); // NULL: an engine without tombstones
     enum gr_err (*checkpoint)(struct gr_store *store, const char *dir);
-    // NULL: an engine that keeps all rows alike.
-    void (*keep)(struct gr_store *store, const char *first);
-    enum gr_err (*settle)(struct gr_store *store, struct gr_bytes from, struct gr_bytes to);
     // NULL: an engine without files.
+    void (*begin_log)(struct gr_store *store);
     struct gr_store_usage (*usage)(struct gr_store *store);
     void (*reclaim)(struct gr_store *store, struct gr_bytes from, struct gr_bytes to);
     void (*narrow)(struct gr_store *store, bool is_narrow);
@@ -126,7 +125,7 @@ const struct gr_store_engine *gr_store_engine_named(const char *name);
 [[nodiscard]] enum gr_err gr_store_open(const struct gr_store_engine *engine, const char *dir,
     const struct gr_store_options *options, struct gr_store **ret_store, char *ret_why,
     size_t why_size);
-// Closes and frees. Does not sync: what was not synced may be lost.
+// Closes and frees. It reports no failure, so what was not synced may be lost.
 void gr_store_close(struct gr_store *store);
 
 // GR_OK and a value; GR_ERR_NOT_FOUND; GR_ERR_WOULD_BLOCK (cached mode only); GR_ERR_CORRUPT (the
@@ -196,15 +195,9 @@ bool gr_store_batch_next(
 // gr_store_apply_patiently.
 enum gr_err gr_store_look(struct gr_store *store);
 
-// Rows whose keys begin with one of the bytes of `first` are few, and nearly every batch from now on
-// changes some of them: an engine may keep them its own way. They are atomic with their batch like all
-// others, and there whenever a store is opened. But until this one is closed they are not to be read,
-// unless they were settled, nor deleted by range. From the thread that applies.
-void gr_store_keep(struct gr_store *store, const char *first);
-// Such rows of keys from <= k < to are shown, as they are now, by snapshots that are taken before
-// the next batch. Fails as gr_store_apply does.
-[[nodiscard]] enum gr_err gr_store_settle(
-    struct gr_store *store, struct gr_bytes from, struct gr_bytes to);
+// The engine begins its redo log in the background, and keeps it for good. Release 0.5.0 ignores that log, so
+// it must not open the store any more. Until then, syncs cost more.
+void gr_store_begin_log(struct gr_store *store);
 
 // All zero for an engine without files.
 struct gr_store_usage gr_store_usage(struct gr_store *store);
@@ -230,7 +223,7 @@ void gr_store_snapshot_close(struct gr_store *store, struct gr_store_snapshot *s
 struct gr_store_scan *gr_store_scan_open(struct gr_store *store, struct gr_store_snapshot *snapshot,
     struct gr_bytes from, struct gr_bytes to);
 // A scan for a client's request: it keeps what it reads in the cache. With `reverse` it begins at the
-// last key. `to` is not empty, and the range has no rows of gr_store_keep.
+// last key. `to` is not empty.
 struct gr_store_scan *gr_store_range_open(struct gr_store *store,
     struct gr_store_snapshot *snapshot, struct gr_bytes from, struct gr_bytes to, bool reverse);
 // GR_OK and the next pair, valid until the next call; GR_ERR_NOT_FOUND at the end; GR_ERR_CORRUPT
@@ -238,8 +231,7 @@ struct gr_store_scan *gr_store_range_open(struct gr_store *store,
 [[nodiscard]] enum gr_err gr_store_scan_next(
     struct gr_store_scan *scan, struct gr_bytes *ret_key, struct gr_bytes *ret_value);
 // How many tombstones the scan has stepped over. The count is exact if one thread has made all calls
-// of the scan, and has run no other scan meanwhile. It is 0 on a thread that has opened the store or
-// has called gr_store_apply_patiently.
+// of the scan, and has run no other scan meanwhile. It is too low on the thread that has opened the store.
 uint64_t gr_store_scan_skipped(struct gr_store_scan *scan);
 void gr_store_scan_close(struct gr_store_scan *scan);
 

@@ -27,6 +27,7 @@ fuzzers = [
     ['rdb', gr_wire_dep],
     ['backup', gr_wire_dep, 2000],
     ['wal', gr_store_dep],
+    ['redo', gr_store_dep],
 ]
 
 fuzz_replay = files('replay.c')

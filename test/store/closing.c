@@ -14,7 +14,7 @@
 #include "test/store/support.h"
 
 enum { BUFFER_BYTES = 256 << 10, HANG_S = 120 };
-enum { SLOWDOWN_TABLES = 20 }; // RocksDB's level0_slowdown_writes_trigger
+enum { SLOWDOWN_TABLES = 20 }; // More than start a compaction.
 
 static sem_t blocked, released;
 

@@ -580,9 +580,10 @@ int main(int count, char **arguments)
 {
     engine = count > 1 ? gr_store_engine_named(arguments[1]) : NULL;
     if (engine == NULL) {
-        fprintf(stderr, "usage: contract memory|rocksdb\n");
+        fprintf(stderr, "usage: contract memory|rocksdb [--no-log]\n");
         return 2;
     }
+    test_has_log = count != 3 || strcmp(arguments[2], "--no-log") != 0;
     if (count == 4 && strcmp(arguments[2], "--try") == 0)
         return try_open(arguments[3]);
 #define CASE(function) cmocka_unit_test_setup_teardown(function, begin, end)

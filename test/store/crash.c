@@ -1,10 +1,6 @@
 // What engine `rocksdb` keeps when it is killed, cut, refused and damaged: store-2, store-3,
 // store-5 and "damage is never reported as not found".
 //
-// Everything is written as numbered batches: batch n puts four keys of its own, with values that
-// follow from n, and its number under `last`. So whatever is found afterwards, verify() can tell
-// whether it is a prefix, whether a batch was torn, and whether a byte is wrong.
-//
 // The part that is killed, or whose writes fail, is this program again, started by exec (RocksDB's
 // threads do not survive a fork); it reports each synced number through a pipe.
 //
@@ -23,86 +19,11 @@
 #include <unistd.h>
 
 #include "test/hooks.h"
-#include "test/store/support.h"
+#include "test/store/numbered.h"
 
-enum { KEYS_OF_BATCH = 4, VALUE_BYTES_MAX = 700, SMALL_BUFFER = 1 };
+enum { SMALL_BUFFER = 1 };
 
 static uint64_t seed = 1978;
-
-// ---- numbered batches ------------------------------------------------------------------------
-
-static struct gr_bytes value_of(uint64_t n, int i)
-{
-    static uint8_t bytes[VALUE_BYTES_MAX + 8];
-    uint64_t random = n * KEYS_OF_BATCH + (uint64_t)i;
-    size_t size = test_random(&random) % VALUE_BYTES_MAX;
-    for (size_t at = 0; at < size; at += 8) {
-        uint64_t word = test_random(&random);
-        memcpy(bytes + at, &word, 8);
-    }
-    return gr_bytes(bytes, size);
-}
-
-static struct gr_bytes key_of(char *to, uint64_t n, int i)
-{
-    int size = snprintf(to, 32, "n%010llu/%d", (unsigned long long)n, i);
-    return gr_bytes(to, (size_t)size);
-}
-
-static void fill(struct gr_store_batch *batch, uint64_t n)
-{
-    char key[32];
-    gr_store_batch_clear(batch);
-    for (int i = 0; i < KEYS_OF_BATCH; i++)
-        gr_store_batch_put(batch, key_of(key, n, i), value_of(n, i));
-    gr_store_batch_put(batch, gr_bytes_text("last"), gr_bytes(&n, sizeof(n)));
-}
-
-static uint64_t last_of(struct gr_store *store)
-{
-    struct gr_store_value value;
-    uint64_t last = 0;
-    enum gr_err err = gr_store_get(store, gr_bytes_text("last"), GR_STORE_READ_ANY, &value);
-    gr_assert(err == GR_OK || err == GR_ERR_NOT_FOUND);
-    if (err == GR_OK) {
-        gr_assert(value.bytes.size == sizeof(last));
-        memcpy(&last, value.bytes.data, sizeof(last));
-        gr_store_value_done(store, &value);
-    }
-    return last;
-}
-
-// The store holds batches 1 .. last whole and nothing else; answers `last`.
-static uint64_t verify(struct gr_store *store)
-{
-    uint64_t last = last_of(store);
-    struct gr_store_snapshot *snapshot = gr_store_snapshot_open(store);
-    struct gr_store_scan *scan =
-        gr_store_scan_open(store, snapshot, gr_bytes_text("n"), gr_bytes_text(""));
-    struct gr_bytes key, value;
-    char expected[32];
-    for (uint64_t n = 1; n <= last; n++) {
-        for (int i = 0; i < KEYS_OF_BATCH; i++) {
-            gr_assert(gr_store_scan_next(scan, &key, &value) == GR_OK);
-            gr_assert(gr_bytes_equal(key, key_of(expected, n, i)));
-            gr_assert(gr_bytes_equal(value, value_of(n, i)));
-        }
-    }
-    gr_assert(gr_store_scan_next(scan, &key, &value) == GR_ERR_NOT_FOUND);
-    gr_store_scan_close(scan);
-    gr_store_snapshot_close(store, snapshot);
-    return last;
-}
-
-static void write_batches(struct gr_store *store, uint64_t from, uint64_t to)
-{
-    struct gr_store_batch *batch = gr_store_batch_new();
-    for (uint64_t n = from; n <= to; n++) {
-        fill(batch, n);
-        test_apply(store, batch);
-    }
-    gr_store_batch_free(batch);
-}
 
 // ---- the part that is killed -----------------------------------------------------------------
 
@@ -134,18 +55,18 @@ static void *sync_for_ever(void *opaque)
 static int write_for_ever(const char *dir, int to, uint64_t buffer_bytes)
 {
     struct writer writer = {.store = test_open(&gr_store_rocksdb, dir, buffer_bytes), .report = to};
-    writer.base = last_of(writer.store);
+    writer.base = numbered_last(writer.store);
     report(&writer, 0);
     pthread_t thread;
     gr_assert(pthread_create(&thread, NULL, sync_for_ever, &writer) == 0);
-    write_batches(writer.store, writer.base + 1, UINT64_MAX);
+    numbered_write(writer.store, writer.base + 1, UINT64_MAX);
     return 0;
 }
 
 // ---- the part whose writes fail --------------------------------------------------------------
 
 // Who is the first to be refused: one that syncs after each batch, one that never syncs, so that
-// the log's buffer (1 MiB) overflows in an apply, or two threads that apply and sync as fast as
+// a checkpoint fails, or two threads that apply and sync as fast as
 // they can.
 enum refused { REFUSED_SYNC, REFUSED_APPLY, REFUSED_EITHER };
 
@@ -169,8 +90,10 @@ static void write_all(struct writer *writer, struct gr_store_batch *batch, enum 
     uint64_t number = 0, n = 50;
     enum gr_err err = GR_OK;
     while (err == GR_OK && n < 20000) {
-        fill(batch, ++n);
+        numbered_fill(batch, ++n);
         err = gr_store_apply_patiently(writer->store, batch, &number);
+        while (err == GR_ERR_STALLED)
+            err = gr_store_apply_patiently(writer->store, batch, &number);
         if (err != GR_OK || who != REFUSED_SYNC)
             continue;
         err = gr_store_sync(writer->store, &number);
@@ -184,9 +107,9 @@ static void write_all(struct writer *writer, struct gr_store_batch *batch, enum 
 static int write_until_refused(const char *dir, int to, enum refused who)
 {
     signal(SIGXFSZ, SIG_IGN);
-    struct writer writer = {.store = test_open(&gr_store_rocksdb, dir, 0), .report = to};
+    struct writer writer = {.store = test_open(&gr_store_rocksdb, dir, 1 << 20), .report = to};
     struct gr_store *store = writer.store;
-    write_batches(store, 1, 50);
+    numbered_write(store, 1, 50);
     report(&writer, test_sync(store));
     const struct rlimit limit = {.rlim_cur = 256 << 10, .rlim_max = RLIM_INFINITY};
     gr_assert(setrlimit(RLIMIT_FSIZE, &limit) == 0);
@@ -209,7 +132,7 @@ static int write_until_refused(const char *dir, int to, enum refused who)
         gr_assert(gr_store_apply(store, batch, &number) == GR_ERR_IO);
         gr_assert(number == 4711);
     }
-    gr_assert(verify(store) >= 50);
+    gr_assert(numbered_verify(store) >= 50);
     gr_store_batch_free(batch);
     gr_store_close(store);
     return 0;
@@ -273,7 +196,7 @@ static void test_kill(void **state)
         assert_int_equal(waitpid(child, &status, 0), child);
         assert_true(WIFSIGNALED(status) && WTERMSIG(status) == SIGKILL);
         struct gr_store *store = test_open(&gr_store_rocksdb, dir, SMALL_BUFFER);
-        total = verify(store);
+        total = numbered_verify(store);
         gr_store_close(store);
         assert_true(total >= synced);
         lost += total - synced;
@@ -296,9 +219,9 @@ static void refused(const char *mode)
     assert_true(WIFEXITED(status));
     assert_int_equal(WEXITSTATUS(status), 0);
     struct gr_store *store = test_open(&gr_store_rocksdb, dir, 0);
-    uint64_t last = verify(store);
+    uint64_t last = numbered_verify(store);
     assert_true(synced >= 50 && last >= synced);
-    write_batches(store, last + 1, last + 10); // the store is well again
+    numbered_write(store, last + 1, last + 10); // the store is well again
     test_sync(store);
     gr_store_close(store);
 }
@@ -315,7 +238,7 @@ static void test_refused_apply(void **state)
     refused("--refused-apply");
 }
 
-// rocksdb-7: a log failure on one thread must not abort another thread that is in the middle of a
+// A log failure on one thread must not abort another thread that is in the middle of a
 // write.
 static void test_refused_either(void **state)
 {
@@ -328,16 +251,20 @@ static void test_refused_either(void **state)
     }
 }
 
-// A power cut leaves any beginning of the log, a bad disk any byte of it: what is recovered is a
+// rocksdb-2. A power cut leaves any beginning of RocksDB's log, a bad disk any byte of it: what is recovered is a
 // prefix, and what is written after that stays.
 static void test_cut_log(void **state)
 {
     (void)state;
     enum { CUTS = 30, BATCHES = 120 };
     char log[1024];
+    test_has_log = false;
     struct gr_store *store = test_open(&gr_store_rocksdb, test_dir("whole"), 0);
-    write_batches(store, 1, BATCHES);
-    assert_int_equal(test_sync(store), BATCHES);
+    test_has_log = true;
+    for (uint64_t n = 1; n <= BATCHES; n++) {
+        numbered_write(store, n, n);
+        assert_int_equal(test_sync(store), n);
+    }
     gr_store_close(store);
     uint64_t random = seed;
     for (int cut = 0; cut < CUTS; cut++) {
@@ -355,13 +282,13 @@ static void test_cut_log(void **state)
                 assert_int_equal(truncate(log, about.st_size), 0);
         }
         store = test_open(&gr_store_rocksdb, dir, 0);
-        uint64_t last = verify(store);
+        uint64_t last = numbered_verify(store);
         assert_true(last < BATCHES);
-        write_batches(store, last + 1, last + 5);
+        numbered_write(store, last + 1, last + 5);
         test_sync(store);
         gr_store_close(store);
         store = test_open(&gr_store_rocksdb, dir, 0);
-        assert_int_equal(verify(store), last + 5);
+        assert_int_equal(numbered_verify(store), last + 5);
         gr_store_close(store);
     }
 }
@@ -376,7 +303,7 @@ static bool is_deleted(uint64_t n)
 }
 
 // Two tables, one above the other: the lower has a stale value for every key, so that a read which
-// passes over damage in the upper gives itself away. Opening moves the log into a table.
+// passes over damage in the upper gives itself away. Closing moves the log into a table.
 static void build_for_damage(const char *dir)
 {
     char from[32], to[32];
@@ -384,13 +311,14 @@ static void build_for_damage(const char *dir)
     struct gr_store_batch *batch = gr_store_batch_new();
     for (uint64_t n = 1; n <= DAMAGE_BATCHES; n++)
         for (int i = 0; i < KEYS_OF_BATCH; i++)
-            gr_store_batch_put(batch, key_of(from, n, i), value_of(n + 1000, i));
+            gr_store_batch_put(batch, numbered_key(from, n, i), numbered_value(n + 1000, i));
     test_apply(store, batch);
     gr_store_close(store);
     store = test_open(&gr_store_rocksdb, dir, 0);
-    write_batches(store, 1, DAMAGE_BATCHES);
+    numbered_write(store, 1, DAMAGE_BATCHES);
     gr_store_batch_clear(batch);
-    gr_store_batch_delete_range(batch, key_of(from, DAMAGE_FROM, 0), key_of(to, DAMAGE_TO, 0));
+    gr_store_batch_delete_range(
+        batch, numbered_key(from, DAMAGE_FROM, 0), numbered_key(to, DAMAGE_TO, 0));
     test_apply(store, batch);
     gr_store_batch_free(batch);
     gr_store_close(store);
@@ -409,7 +337,7 @@ static int read_damaged(struct gr_store *store)
     for (uint64_t n = 1; n <= DAMAGE_BATCHES + 1; n++) {
         for (int i = 0; i < KEYS_OF_BATCH; i++) {
             struct gr_store_value value;
-            struct gr_bytes key = key_of(text, n, i);
+            struct gr_bytes key = numbered_key(text, n, i);
             bool there = n <= DAMAGE_BATCHES && !is_deleted(n);
             enum gr_err err = gr_store_get(store, key, GR_STORE_READ_ANY, &value);
             corrupt += err == GR_ERR_CORRUPT;
@@ -417,7 +345,7 @@ static int read_damaged(struct gr_store *store)
                 continue;
             assert_int_equal(err, there ? GR_OK : GR_ERR_NOT_FOUND);
             if (err == GR_OK) {
-                assert_true(gr_bytes_equal(value.bytes, value_of(n, i)));
+                assert_true(gr_bytes_equal(value.bytes, numbered_value(n, i)));
                 gr_store_value_done(store, &value);
             }
         }
@@ -432,8 +360,8 @@ static int read_damaged(struct gr_store *store)
             err = gr_store_scan_next(scan, &key, &value);
             if (err != GR_OK)
                 break;
-            assert_true(gr_bytes_equal(key, key_of(text, n, i)));
-            assert_true(gr_bytes_equal(value, value_of(n, i)));
+            assert_true(gr_bytes_equal(key, numbered_key(text, n, i)));
+            assert_true(gr_bytes_equal(value, numbered_value(n, i)));
         }
     }
     if (err == GR_OK)

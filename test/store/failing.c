@@ -1,12 +1,10 @@
 // Tests store-5 on a disk whose syncs start to fail while another thread writes, whichever thread
-// sees the failure first. Also tests the locking that keeps such a failure from aborting RocksDB.
-#include <dlfcn.h>
+// sees the failure first.
 #include <errno.h>
 #include <pthread.h>
 #include <stdatomic.h>
 #include <unistd.h>
 
-#include "store/rocks.h"
 #include "test/store/support.h"
 
 enum { ROUNDS = 100, BEFORE_US = 1000 };
@@ -25,23 +23,6 @@ __attribute__((visibility("default"))) int fsync(int fd)
 {
     (void)fd;
     return 0;
-}
-
-static pthread_mutex_t *watched_lock; // NULL: flushes are not counted.
-static int flushes_locked, flushes_unlocked;
-
-// Wraps RocksDB's function, which writes the log's buffer to its file.
-void rocksdb_flush_wal(rocksdb_t *db, unsigned char sync, char **errptr)
-{
-    if (watched_lock != NULL && pthread_mutex_trylock(watched_lock) == 0) {
-        flushes_unlocked++;
-        pthread_mutex_unlock(watched_lock);
-    } else if (watched_lock != NULL) {
-        flushes_locked++;
-    }
-    void (*flush)(rocksdb_t *, unsigned char, char **) = dlsym(RTLD_NEXT, "rocksdb_flush_wal");
-    gr_assert(flush != NULL);
-    flush(db, sync, errptr);
 }
 
 // Applies until the store is broken, and answers how.
@@ -81,31 +62,8 @@ static void test_quota(void **state)
     }
 }
 
-// rocksdb-7: a sync writes the log's buffer only while it excludes other writers.
-static void test_sync_flushes_under_lock(void **state)
-{
-    (void)state;
-    test_dir_make();
-    atomic_store(&refusing, 0);
-    struct gr_store *store = test_open(&gr_store_rocksdb, test_dir("store"), 0);
-    struct gr_store_batch *batch = gr_store_batch_new();
-    gr_store_batch_put(batch, gr_bytes_text("key"), gr_bytes_text("value"));
-    uint64_t applied = 0, synced = 0;
-    assert_int_equal(gr_store_apply_patiently(store, batch, &applied), GR_OK);
-    watched_lock = &((struct gr_rocks *)store)->log_lock;
-    assert_int_equal(gr_store_sync(store, &synced), GR_OK);
-    watched_lock = NULL;
-    assert_int_equal(synced, applied);
-    assert_int_equal(flushes_locked, 1);
-    assert_int_equal(flushes_unlocked, 0);
-    gr_store_batch_free(batch);
-    gr_store_close(store);
-    test_dir_remove();
-}
-
 int main(void)
 {
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_quota), cmocka_unit_test(test_sync_flushes_under_lock)};
+    const struct CMUnitTest tests[] = {cmocka_unit_test(test_quota)};
     return cmocka_run_group_tests_name("failing", tests, NULL, NULL);
 }

@@ -57,7 +57,9 @@ static void build(const char *dir)
 {
     uint8_t key[KEY_BYTES];
     uint64_t random = 4711, value[VALUE_BYTES / 8];
+    test_has_log = false; // A store whose checkpoint row is damaged would not open.
     struct gr_store *store = test_open(&gr_store_rocksdb, dir, 0);
+    test_has_log = true;
     struct gr_store_batch *batch = gr_store_batch_new();
     for (uint32_t n = 0; n < KEYS; n++) {
         for (size_t i = 0; i < GR_COUNT(value); i++)

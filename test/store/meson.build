@@ -10,7 +10,19 @@ store_contract_exe = executable(
 )
 store_crash_exe = executable(
     'store-crash',
-    files('crash.c'),
+    files('crash.c', 'numbered.c'),
+    store_test_support,
+    dependencies: store_test_deps,
+)
+store_power_exe = executable(
+    'store-power',
+    files('power.c', 'numbered.c', 'simulated_disk.c'),
+    store_test_support,
+    dependencies: store_test_deps,
+)
+store_redo_exe = executable(
+    'store-redo',
+    files('redo.c', 'numbered.c'),
     store_test_support,
     dependencies: store_test_deps,
 )
@@ -55,6 +67,17 @@ foreach engine : ['memory', 'rocksdb']
         timeout: 120,
     )
 endforeach
+test(
+    'store contract rocksdb without a redo log',
+    store_contract_exe,
+    args: ['rocksdb', '--no-log'],
+    suite: 'store',
+    protocol: 'tap',
+    env: test_env,
+    timeout: 120,
+)
+test('store power', store_power_exe, suite: 'store', protocol: 'tap', env: test_env, timeout: 600)
+test('store redo', store_redo_exe, suite: 'store', protocol: 'tap', env: test_env, timeout: 300)
 test(
     'store crash',
     store_crash_exe,

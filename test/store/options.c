@@ -42,6 +42,7 @@ static void test_cache_grows_with_reads(void **state)
     rocksdb_cache_t *cache = ((struct gr_rocks *)store)->cache;
     for (int table = 0; table < TABLES; table++) {
         write_rows(store);
+        assert_int_equal(gr_rocks_drain((struct gr_rocks *)store), GR_OK);
         rocksdb_compact_range(((struct gr_rocks *)store)->db, NULL, 0, NULL, 0);
     }
     assert_in_range(rocksdb_cache_get_usage(cache), 1, CACHE_BYTES / 4);
@@ -55,29 +56,6 @@ static void test_cache_grows_with_reads(void **state)
     assert_in_range(rocksdb_cache_get_usage(cache), ROWS * VALUE_BYTES, CACHE_BYTES);
     assert_int_equal(rocksdb_cache_get_capacity(cache), CACHE_BYTES);
     gr_store_close(store);
-    test_dir_remove();
-}
-
-static void test_log_becomes_one_table(void **state)
-{
-    (void)state;
-    enum { BUFFER_BYTES = 256 << 20, BATCHES = 12 }; // they fill two memtables
-    test_dir_make();
-    for (int run = 0; run < 2; run++) {
-        struct gr_store *store = test_open(&gr_store_rocksdb, test_dir("log"), BUFFER_BYTES);
-        char path[512];
-        assert_int_equal(test_file_find(test_dir("log"), ".sst", 0, path, sizeof path), run);
-        assert_false(test_file_find(test_dir("log"), ".sst", 1, path, sizeof path));
-        for (int batch = 0; batch < BATCHES; batch++)
-            write_rows(store);
-        uint64_t full = 0;
-        assert_int_equal(rocksdb_property_int(((struct gr_rocks *)store)->db,
-                             "rocksdb.num-immutable-mem-table", &full),
-            0);
-        assert_in_range(full, 1, 3);
-        (void)test_sync(store);
-        gr_store_close(store);
-    }
     test_dir_remove();
 }
 
@@ -114,31 +92,12 @@ static struct gr_store *open_after_restarts(unsigned restarts)
     return store;
 }
 
-static void test_compaction_waits_for_a_flush(void **state)
-{
-    (void)state;
-    rocksdb_flushoptions_t *flush = rocksdb_flushoptions_create();
-    for (unsigned tables = LEVEL0_TABLES - 2; tables <= LEVEL0_TABLES + 1; tables++) {
-        test_dir_make();
-        struct gr_store *store = open_after_restarts(tables);
-        assert_true(keeps_tables(store, tables));
-        write_rows(store);
-        char *status = NULL;
-        rocksdb_flush(((struct gr_rocks *)store)->db, flush, &status);
-        assert_null(status);
-        assert_int_equal(keeps_tables(store, tables + 1), tables + 1 < LEVEL0_TABLES);
-        gr_store_close(store);
-        test_dir_remove();
-    }
-    rocksdb_flushoptions_destroy(flush);
-}
-
 static void test_restarts_cannot_accumulate_tables(void **state)
 {
     (void)state;
     test_dir_make();
-    struct gr_store *store = open_after_restarts(LEVEL0_TABLES + 2);
-    assert_false(keeps_tables(store, LEVEL0_TABLES + 2));
+    struct gr_store *store = open_after_restarts(LEVEL0_TABLES);
+    assert_false(keeps_tables(store, LEVEL0_TABLES));
     gr_store_close(store);
     test_dir_remove();
 }
@@ -195,8 +154,6 @@ static void test_priority_of_the_replay_is_not_inherited(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {cmocka_unit_test(test_cache_grows_with_reads),
-        cmocka_unit_test(test_log_becomes_one_table),
-        cmocka_unit_test(test_compaction_waits_for_a_flush),
         cmocka_unit_test(test_restarts_cannot_accumulate_tables),
         cmocka_unit_test(test_a_narrow_store_compacts_early),
         cmocka_unit_test(test_priority_of_the_replay_is_not_inherited)};

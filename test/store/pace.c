@@ -41,11 +41,7 @@ static void add_table(struct gr_store *store)
             batch, gr_bytes((uint8_t[]){'k', row}, 2), gr_bytes(value, sizeof value));
     (void)test_apply(store, batch);
     gr_store_batch_free(batch);
-    rocksdb_flushoptions_t *flush = rocksdb_flushoptions_create();
-    char *status = NULL;
-    rocksdb_flush(((struct gr_rocks *)store)->db, flush, &status);
-    assert_null(status);
-    rocksdb_flushoptions_destroy(flush);
+    assert_int_equal(gr_rocks_drain((struct gr_rocks *)store), GR_OK);
 }
 
 static void await_reclaimer(struct gr_store *store)
@@ -74,8 +70,9 @@ static long pauses_with(unsigned tables, bool contended, bool is_narrow)
     gr_store_reclaim(store, gr_bytes_text("k"), gr_bytes_text("l"));
     await_reclaimer(store);
     long count = pauses;
-    assert_int_equal(gr_rocks_first_tables(db), 0);
-    assert_int_equal(gr_store_usage(store).rows, ROWS);
+    assert_int_equal(gr_store_look(store), GR_OK);
+    assert_int_equal(((struct gr_rocks *)store)->first_tables, 0);
+    assert_int_equal(gr_store_usage(store).rows, ROWS + 1); // with the checkpoint row
     gr_store_close(store);
     test_dir_remove();
     return count;

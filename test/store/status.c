@@ -81,17 +81,8 @@ static void test_texts(void **state)
         gr_status_class("Result incomplete: ", GR_ERR_WOULD_BLOCK), GR_ERR_WOULD_BLOCK);
 }
 
-static void test_repeated_errors(void **state)
-{
-    (void)state;
-    assert_true(gr_status_is_echo("IO error: Writer has previous error."));
-    assert_true(gr_status_is_echo("IO error: Seen error. Skip writing buffer."));
-    assert_false(gr_status_is_echo(NO_SPACE));
-}
-
 int main(void)
 {
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_texts), cmocka_unit_test(test_repeated_errors)};
+    const struct CMUnitTest tests[] = {cmocka_unit_test(test_texts)};
     return cmocka_run_group_tests_name("status", tests, NULL, NULL);
 }

@@ -10,6 +10,7 @@
 #include <unistd.h>
 
 static char root[256];
+bool test_has_log = true;
 
 void test_dir_make(void)
 {
@@ -49,10 +50,15 @@ static void remove_files(const char *dir)
     closedir(list);
 }
 
+void test_dir_delete(const char *dir)
+{
+    remove_files(dir);
+    rmdir(dir);
+}
+
 void test_dir_remove(void)
 {
-    remove_files(root);
-    rmdir(root);
+    test_dir_delete(root);
 }
 
 static void copy_file(const char *from, const char *to)
@@ -117,7 +123,8 @@ void test_flip_bit(const char *path, off_t at, int bit)
 struct gr_store *test_open(
     const struct gr_store_engine *engine, const char *dir, uint64_t buffer_bytes)
 {
-    struct gr_store_options options = {.create = true, .buffer_bytes = buffer_bytes};
+    struct gr_store_options options = {
+        .create = true, .has_log = test_has_log, .buffer_bytes = buffer_bytes};
     struct gr_store *store = NULL;
     char why[512] = "";
     enum gr_err err = gr_store_open(engine, dir, &options, &store, why, sizeof(why));

@@ -17,12 +17,15 @@
 void test_dir_make(void);
 const char *test_dir(const char *name);
 void test_dir_remove(void);
+void test_dir_delete(const char *dir); // any directory, with its contents
 // Copies the regular files of one directory into another, which is made or emptied first.
 void test_dir_copy(const char *from, const char *to);
 // The nth file, from 0 in the order of names, whose name ends so; false when there are not so many.
 bool test_file_find(const char *dir, const char *end, int nth, char *ret_path, size_t path_size);
 void test_flip_bit(const char *path, off_t at, int bit);
 
+// Whether test_open begins the redo log of a store that has none. True at first.
+extern bool test_has_log;
 // Opens or fails the test with the engine's words.
 struct gr_store *test_open(
     const struct gr_store_engine *engine, const char *dir, uint64_t buffer_bytes);

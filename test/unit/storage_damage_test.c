@@ -57,7 +57,6 @@ static int set_up(void **state)
     if (uv_loop_init(&loop) != 0 || gr_storage_open(&config, &storage, why, sizeof(why)) != GR_OK)
         return -1;
     gr_storage_begin(storage, self);
-    gr_storage_keep(storage);
     return 0;
 }
 

@@ -174,7 +174,6 @@ static inline void open_storage(struct gr_span sync_interval)
         .sync_interval = sync_interval};
     assert_int_equal(gr_storage_open(&config, &storage, why, sizeof(why)), GR_OK);
     gr_storage_begin(storage, self);
-    gr_storage_keep(storage);
     writes = 0;
 }
 

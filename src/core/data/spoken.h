@@ -13,6 +13,7 @@ enum {
     GR_SPOKEN_METADATA = 9, // catalogs, and the confirmation of changes
     GR_SPOKEN_MOVES = 9,    // messages say that their sender is writing a move
     GR_SPOKEN_SURVEY = 9,   // flush watermarks are collected
+    GR_SPOKEN_REDO_LOG = 9, // the store has a redo log
 };
 
 #endif

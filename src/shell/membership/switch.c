@@ -128,8 +128,11 @@ void gr_switch_take(struct gr_server *server)
         tell_links(server);
     }
     struct gr_event event = {.type = GR_EVENT_SPOKEN, .spoken = gr_switch_spoken(server)};
-    if (server->node != NULL && gr_node_config(server->node)->spoken < event.spoken)
-        gr_turn_step(server, &event);
+    if (server->node == NULL || gr_node_config(server->node)->spoken >= event.spoken)
+        return;
+    if (event.spoken >= GR_SPOKEN_REDO_LOG)
+        gr_store_begin_log(gr_storage_store(server->storage));
+    gr_turn_step(server, &event);
 }
 
 // switch-6.

@@ -276,6 +276,7 @@ enum gr_err gr_storage_open(const struct gr_storage_config *config, struct gr_st
         .buffer_bytes = config->buffer_bytes,
         .reserve_bytes = config->reserve_bytes,
         .is_narrow = config->is_narrow,
+        .has_log = config->has_log,
         .table_files = config->table_files,
         .create = true};
     struct gr_store *store = NULL;
@@ -324,11 +325,6 @@ void gr_storage_begin(struct gr_storage *storage, struct gr_actor self)
 void gr_storage_sign(struct gr_storage *storage, struct gr_actor self)
 {
     gr_writes_sign(storage->writes, self);
-}
-
-void gr_storage_keep(struct gr_storage *storage)
-{
-    gr_store_keep(storage->store, GR_DISK_BUSY);
 }
 
 static void end_all(struct gr_storage *storage, struct gr_list *list)
@@ -422,15 +418,6 @@ void gr_storage_scan(struct gr_storage *storage, const struct gr_effect *effect)
 
 // ---- committing ------------------------------------------------------------------------------
 
-// The snapshot will show the clock with which a page of records is filled. False: not yet.
-static bool settles_clock(struct gr_storage *storage, struct job *job)
-{
-    if (job->page.kind != GR_SCAN_RECORDS || job->page.no_fill)
-        return true;
-    struct gr_disk_range range = gr_disk_range_clock(&job->arena, job->page.partition);
-    return gr_store_settle(storage->store, range.from, range.to) == GR_OK;
-}
-
 void gr_storage_commit(struct gr_storage *storage)
 {
     gr_writes_commit(storage->writes, storage->needs_apply);
@@ -444,7 +431,7 @@ void gr_storage_commit(struct gr_storage *storage)
             gr_list_append(&storage->ready, link);
             continue;
         }
-        if (!all_applied || !settles_clock(storage, job)) { // storage-1
+        if (!all_applied) { // storage-1
             gr_list_append(&later, link);
             continue;
         }

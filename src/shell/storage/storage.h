@@ -24,7 +24,7 @@ struct gr_storage_config {
     const struct gr_store_engine *engine;
     const char *dir; // of the engine's files; made when it is not there
     uint64_t cache_bytes, buffer_bytes, reserve_bytes; // see gr_store_options
-    bool is_narrow;                                    // likewise
+    bool is_narrow, has_log;                           // likewise
     uint32_t table_files;                              // likewise
     uint32_t partitions;                               // of the ring
     // 0: every commit is synced at once, and APPLIED is not told. Else a sync begins when so much
@@ -50,9 +50,6 @@ struct gr_store *gr_storage_store(struct gr_storage *storage);
 void gr_storage_begin(struct gr_storage *storage, struct gr_actor self);
 // It writes as another one from now on.
 void gr_storage_sign(struct gr_storage *storage, struct gr_actor self);
-// From now on the engine may keep its own way what every write changes. This needs data directory
-// format 3 or later.
-void gr_storage_keep(struct gr_storage *storage);
 // Feeds clock rows, counts and left-over rows to a node that was not stepped yet. On failure
 // ret_why holds one sentence: GR_ERR_CORRUPT, GR_ERR_FORMAT, GR_ERR_IO.
 [[nodiscard]] enum gr_err gr_storage_load(

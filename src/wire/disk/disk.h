@@ -40,9 +40,6 @@ enum gr_disk_kind {
     GR_DISK_META = 'm',      // a name -> whatever the shell keeps there
 };
 
-// Of these kinds there are few rows, and each record that is written changes some (gr_store_keep).
-#define GR_DISK_BUSY ((const char[]){GR_DISK_CLOCK, GR_DISK_PARTITION, 0})
-
 // ---- writing -------------------------------------------------------------------------------
 
 // Where changes go: all those of one gr_disk_write belong into one atomic batch, in this order.

@@ -1,0 +1,351 @@
+// The write buffer: a hash table of rows that is sorted only when somebody walks it. See write_buffer.h.
+//
+// A write costs one lookup, and a row that changes again replaces its value in place. A new row joins the
+// unsorted list of its group, which is a range of keys. A cursor moves that list into the group's search tree. The
+// thread that writes therefore never sorts, and never waits for a thread that does.
+//
+//   write_buffer-1  A value that a pinned batch shows is never overwritten. A later value becomes a new version.
+//   write_buffer-2  A header is merged with the value that the buffer has for its row. Otherwise it stays a header.
+//   write_buffer-3  The links of the trees belong to order_lock, and everything else to the caller's lock.
+//
+// Owns: all rows and versions, in one arena. Limits: those of the caller.
+#include "store/write_buffer.h"
+
+#include "base/arena.h"
+#include "base/hash.h"
+#include "base/map.h"
+#include "store/split.h"
+
+enum {
+    KINDS = 256,   // by the first byte of a key
+    GROUPS = 1024, // of a kind, by the next two bytes, which are a hash slot in most keys
+    GROUP_SHIFT = 4,
+    PREFETCHED_ROWS = 16,
+};
+
+struct version {
+    const struct version *older;
+    uint64_t number;
+    uint32_t size, room;
+    uint8_t kind;
+    uint8_t value[];
+};
+
+struct row {
+    struct gr_map_node by_key; // first; its hash is also the priority in the tree
+    struct version *latest;
+    struct row *child[2]; // In the unsorted list, the first is the next row.
+    uint32_t key_size;
+    uint8_t key[];
+};
+
+struct group {
+    struct row *unsorted;
+    struct row *root; // of a treap
+};
+
+struct kind {
+    uint64_t used[GROUPS / 64];
+    struct group group[GROUPS];
+};
+
+struct gr_write_buffer {
+    pthread_mutex_t *lock;
+    pthread_mutex_t order_lock; // taken first
+    uint32_t references;
+    uint64_t pinned; // one more than the latest pinned batch
+    struct gr_map rows;
+    struct gr_arena arena;
+    struct kind *kind[KINDS];
+};
+
+// ---- lists of rows ---------------------------------------------------------------------------
+
+void gr_row_write(struct gr_writer *out, struct gr_row row)
+{
+    gr_write_u8(out, (uint8_t)row.kind);
+    gr_write_block(out, row.key);
+    gr_write_block(out, row.value);
+}
+
+bool gr_row_read(struct gr_reader *in, struct gr_row *ret)
+{
+    if (gr_reader_left(in) == 0)
+        return false;
+    ret->kind = gr_read_u8(in);
+    ret->key = gr_read_block(in, INT32_MAX);
+    ret->value = gr_read_block(in, INT32_MAX);
+    if (ret->kind < GR_ROW_PUT || ret->kind > GR_ROW_HEADER)
+        gr_reader_fail(in);
+    return !in->bad;
+}
+
+// ---- beginning and end -----------------------------------------------------------------------
+
+struct gr_write_buffer *gr_write_buffer_new(pthread_mutex_t *lock)
+{
+    struct gr_write_buffer *buffer = gr_hook_memory(NULL, sizeof *buffer);
+    *buffer = (struct gr_write_buffer){
+        .lock = lock, .order_lock = PTHREAD_MUTEX_INITIALIZER, .references = 1};
+    return buffer;
+}
+
+void gr_write_buffer_refer(struct gr_write_buffer *buffer)
+{
+    if (buffer != NULL)
+        buffer->references++;
+}
+
+bool gr_write_buffer_release(struct gr_write_buffer *buffer)
+{
+    return buffer != NULL && --buffer->references == 0;
+}
+
+void gr_write_buffer_free(struct gr_write_buffer *buffer)
+{
+    for (size_t i = 0; i < KINDS; i++)
+        gr_hook_memory(buffer->kind[i], 0);
+    gr_map_deinit(&buffer->rows);
+    gr_arena_deinit(&buffer->arena);
+    pthread_mutex_destroy(&buffer->order_lock);
+    gr_hook_memory(buffer, 0);
+}
+
+size_t gr_write_buffer_bytes(const struct gr_write_buffer *buffer)
+{
+    return buffer->arena.bytes + buffer->rows.count * sizeof *buffer->rows.bucket;
+}
+
+// ---- single rows -----------------------------------------------------------------------------
+
+// It never falls as the key rises.
+static uint32_t group_of(struct gr_bytes key)
+{
+    uint8_t first[3] = {};
+    if (key.size > 0)
+        memcpy(first, key.data, GR_MIN(key.size, sizeof first));
+    return first[0] * GROUPS +
+           GR_MIN((uint32_t)(first[1] << 8 | first[2]) >> GROUP_SHIFT, GROUPS - 1U);
+}
+
+static struct gr_bytes key_of(const struct row *row)
+{
+    return gr_bytes(row->key, row->key_size);
+}
+
+static struct row *find(const struct gr_write_buffer *buffer, struct gr_bytes key, uint64_t hash)
+{
+    struct gr_map_node *link = gr_map_first(&buffer->rows, hash);
+    while (link != NULL && !gr_bytes_equal(key_of((struct row *)link), key))
+        link = gr_map_again(link);
+    return (struct row *)link;
+}
+
+static struct row *new_row(struct gr_write_buffer *buffer, struct gr_bytes key, uint64_t hash)
+{
+    uint32_t at = group_of(key);
+    struct kind **kind = &buffer->kind[at / GROUPS];
+    if (*kind == NULL)
+        *kind = memset(gr_hook_memory(NULL, sizeof **kind), 0, sizeof **kind);
+    struct group *group = &(*kind)->group[at % GROUPS];
+    struct row *row = gr_arena_take(&buffer->arena, offsetof(struct row, key) + key.size);
+    row->latest = NULL;
+    row->child[0] = group->unsorted;
+    row->key_size = (uint32_t)key.size;
+    if (key.size > 0)
+        memcpy(row->key, key.data, key.size);
+    group->unsorted = row;
+    (*kind)->used[at % GROUPS / 64] |= (uint64_t)1 << at % 64;
+    gr_map_insert(&buffer->rows, &row->by_key, hash);
+    return row;
+}
+
+// write_buffer-1.
+static void set_value(
+    struct gr_write_buffer *buffer, struct row *row, struct gr_row change, uint64_t number)
+{
+    struct version *version = row->latest;
+    bool is_pinned = version != NULL && version->number < buffer->pinned;
+    if (version == NULL || is_pinned || version->room < change.value.size) {
+        // A value that has outgrown its room is likely to grow again.
+        size_t spare = version != NULL && !is_pinned ? change.value.size / 4 : 0;
+        size_t bytes = offsetof(struct version, value) + change.value.size + spare;
+        bytes =
+            (GR_MAX(bytes, sizeof *version) + GR_ARENA_ALIGN - 1) & ~(size_t)(GR_ARENA_ALIGN - 1);
+        row->latest = gr_arena_take(&buffer->arena, bytes);
+        row->latest->older = is_pinned || version == NULL ? version : version->older;
+        row->latest->room = (uint32_t)(bytes - offsetof(struct version, value));
+        version = row->latest;
+    }
+    version->number = number;
+    version->kind = (uint8_t)change.kind;
+    version->size = (uint32_t)change.value.size;
+    if (change.value.size > 0)
+        memcpy(version->value, change.value.data, change.value.size);
+}
+
+static void add(
+    struct gr_write_buffer *buffer, struct gr_row change, uint64_t hash, uint64_t number)
+{
+    struct row *row = find(buffer, change.key, hash);
+    if (row == NULL || change.kind != GR_ROW_HEADER || row->latest->kind == GR_ROW_HEADER) {
+        set_value(buffer, row != NULL ? row : new_row(buffer, change.key, hash), change, number);
+        return;
+    }
+    change.kind = GR_ROW_PUT; // write_buffer-2
+    change.value = gr_split_merge(gr_bytes(row->latest->value, row->latest->size), change.value);
+    set_value(buffer, row, change, number);
+    gr_hook_memory((void *)change.value.data, 0);
+}
+
+bool gr_write_buffer_add(struct gr_write_buffer *buffer, struct gr_bytes rows, uint64_t number)
+{
+    struct gr_reader in = gr_reader_of(rows);
+    for (uint32_t count = PREFETCHED_ROWS; count == PREFETCHED_ROWS;) {
+        struct gr_row row[PREFETCHED_ROWS];
+        uint64_t hash[PREFETCHED_ROWS];
+        for (count = 0; count < PREFETCHED_ROWS && gr_row_read(&in, &row[count]); count++) {
+            hash[count] = gr_hash64(row[count].key, 0);
+            gr_map_fetch(&buffer->rows, hash[count], false);
+        }
+        for (uint32_t i = 0; i < count; i++)
+            gr_map_fetch(&buffer->rows, hash[i], true);
+        for (uint32_t i = 0; i < count; i++)
+            add(buffer, row[i], hash[i], number);
+    }
+    return !in.bad;
+}
+
+void gr_write_buffer_pin(struct gr_write_buffer *buffer, uint64_t number)
+{
+    buffer->pinned = GR_MAX(buffer->pinned, number + 1);
+}
+
+static bool show(const struct row *row, uint64_t number, struct gr_row *ret)
+{
+    const struct version *version = row != NULL ? row->latest : NULL;
+    while (version != NULL && version->number > number)
+        version = version->older;
+    if (version != NULL)
+        *ret = (struct gr_row){version->kind, key_of(row), gr_bytes(version->value, version->size)};
+    return version != NULL;
+}
+
+bool gr_write_buffer_find(
+    const struct gr_write_buffer *buffer, struct gr_bytes key, uint64_t number, struct gr_row *ret)
+{
+    return buffer != NULL && buffer->rows.count > 0 &&
+           show(find(buffer, key, gr_hash64(key, 0)), number, ret);
+}
+
+// ---- in order --------------------------------------------------------------------------------
+
+// Returns the new root.
+static struct row *insert(struct row *root, struct row *row)
+{
+    if (root == NULL)
+        return row;
+    int side = gr_bytes_compare(key_of(row), key_of(root)) > 0;
+    struct row *child = root->child[side] = insert(root->child[side], row);
+    if (child->by_key.hash <= root->by_key.hash)
+        return root;
+    root->child[side] = child->child[!side];
+    child->child[!side] = root;
+    return child;
+}
+
+struct collection {
+    const struct gr_buffer_cursor *cursor;
+    const struct row *row[GR_CURSOR_ROWS];
+    uint32_t count;
+};
+
+// Collects the first rows of the tree that the cursor has not passed.
+static void collect(const struct row *row, struct collection *found)
+{
+    const struct gr_buffer_cursor *cursor = found->cursor;
+    for (; row != NULL && found->count < GR_CURSOR_ROWS; row = row->child[!cursor->reverse]) {
+        struct gr_bytes key = key_of(row);
+        bool is_low = gr_bytes_compare(key, cursor->from) < 0;
+        bool is_high = cursor->to.size > 0 && gr_bytes_compare(key, cursor->to) >= 0;
+        int order = cursor->last.data == NULL ? 0 : gr_bytes_compare(key, cursor->last);
+        bool is_passed = cursor->last.data != NULL && (cursor->reverse ? order >= 0 : order <= 0);
+        if (is_passed || (cursor->reverse ? is_high : is_low))
+            continue;
+        collect(row->child[cursor->reverse], found);
+        if (is_low || is_high || found->count == GR_CURSOR_ROWS)
+            return;
+        found->row[found->count++] = row;
+    }
+}
+
+// Moves to the first group from the current one on that has rows. NULL: there is none in the range.
+static struct group *seek_group(struct gr_buffer_cursor *cursor)
+{
+    int64_t low = group_of(cursor->from);
+    int64_t high = cursor->to.size > 0 ? group_of(cursor->to) : KINDS * GROUPS - 1;
+    int64_t step = cursor->reverse ? -1 : 1;
+    int64_t at = cursor->has_begun ? (int32_t)cursor->group : cursor->reverse ? high : low;
+    cursor->has_begun = true;
+    for (; at >= low && at <= high; at += step) {
+        struct kind *kind = cursor->buffer->kind[at / GROUPS];
+        uint64_t used = kind != NULL ? kind->used[at % GROUPS / 64] : 0;
+        if (used >> at % 64 & 1) {
+            cursor->group = (uint32_t)at;
+            return &kind->group[at % GROUPS];
+        }
+        int64_t skipped = kind == NULL ? GROUPS - 1 : used == 0 ? 63 : 0;
+        at = cursor->reverse ? at & ~skipped : at | skipped;
+    }
+    return NULL;
+}
+
+// write_buffer-3. Fetches the next rows of one group, of which the batch may show none.
+static void refill(struct gr_buffer_cursor *cursor)
+{
+    struct gr_write_buffer *buffer = cursor->buffer;
+    struct collection found = {.cursor = cursor};
+    pthread_mutex_lock(&buffer->order_lock);
+    pthread_mutex_lock(buffer->lock);
+    struct group *group = seek_group(cursor);
+    struct row *unsorted = group != NULL ? group->unsorted : NULL;
+    if (group != NULL)
+        group->unsorted = NULL;
+    pthread_mutex_unlock(buffer->lock);
+    for (struct row *row = unsorted, *next; row != NULL; row = next) {
+        next = row->child[0];
+        row->child[0] = row->child[1] = NULL;
+        group->root = insert(group->root, row);
+    }
+    if (group != NULL)
+        collect(group->root, &found);
+    pthread_mutex_unlock(&buffer->order_lock);
+
+    cursor->has_ended = group == NULL;
+    cursor->next = cursor->count = 0;
+    if (found.count > 0) {
+        pthread_mutex_lock(buffer->lock);
+        for (uint32_t i = 0; i < found.count; i++)
+            cursor->count += show(found.row[i], cursor->number, &cursor->row[cursor->count]);
+        pthread_mutex_unlock(buffer->lock);
+    }
+    if (found.count == GR_CURSOR_ROWS) {
+        cursor->last = key_of(found.row[found.count - 1]);
+    } else {
+        cursor->last = (struct gr_bytes){};
+        cursor->group += cursor->reverse ? UINT32_MAX : 1;
+    }
+}
+
+const struct gr_row *gr_buffer_cursor_row(struct gr_buffer_cursor *cursor)
+{
+    while (cursor->next == cursor->count && cursor->buffer != NULL && !cursor->has_ended)
+        refill(cursor);
+    return cursor->next < cursor->count ? &cursor->row[cursor->next] : NULL;
+}
+
+void gr_buffer_cursor_advance(struct gr_buffer_cursor *cursor)
+{
+    gr_assert(cursor->next < cursor->count);
+    cursor->next++;
+}
