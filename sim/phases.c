@@ -66,6 +66,7 @@ static void build_nodes(struct sim *sim)
         uint64_t turn = sim->plan.seed / 2 + (uint64_t)i;
         host->config.cache_value_max = cached_values[turn % GR_COUNT(cached_values)];
         host->config.inline_bytes_max = inline_bytes[turn % GR_COUNT(inline_bytes)];
+        host->config.kept_value_min = turn % 4 != 0 ? 1 : host->config.kept_value_min;
         host->config.page_rows = draw_page_rows(sim, turn);
         draw_write_sizes(sim, &host->config);
         host->config.read_batch_max = turn % 2 == 0 ? 2 : GR_MATCH_KEYS_MAX;

@@ -12,6 +12,7 @@ gr_base_sources = files(
     'random.c',
     'sort.c',
     'timers.c',
+    'tree.c',
 )
 
 gr_base_deps = [xxhash_dep]

@@ -125,6 +125,8 @@
     X(CLEAR_SCANNED, "the pages of a key were scanned before it was cleared")                      \
     X(CLEAR_IN_STEPS, "a key had too many exceptions for one write")                               \
     X(COMMAND_SOLO, "a single command ran as a transaction")                                       \
+    X(VALUE_KEPT, "a commit omitted a value that its lock had kept")                               \
+    X(SCAN_SAME, "a replica answered a scan with its checksum")                                    \
     X(LOCK_SHARED, "two transactions shared a lock")                                               \
     X(RESTART_ALONE, "a transaction restarted to run alone")                                       \
     X(GROUP_JOINED, "a transaction joined a group")                                                \

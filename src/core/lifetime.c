@@ -22,11 +22,12 @@ struct gr_node_config gr_node_config_default(void)
         .cache_bytes_max = (size_t)128 << 20,
         .cache_value_max = 4096,
         .cache_keys_percent = 50,
+        .kept_value_min = 4096,
         .inline_bytes_max = 4096,
         .page_rows = GR_BATCH_ELEMENTS + 1, // with the expiry time
         .batch_elements = GR_BATCH_ELEMENTS,
         .write_elements = GR_WRITE_ELEMENTS,
-        .rank_block_rows = 256,
+        .rank_block_rows = 64,
         .read_batch_max = GR_MATCH_KEYS_MAX,
         .index_page_rows = 2048,
         .exchange_bytes = 8 << 20,

@@ -22,6 +22,7 @@ gr_core_sources = files(
     'command/group.c',
     'command/group_keys.c',
     'command/increments.c',
+    'command/kept_value.c',
     'command/locks.c',
     'command/moves.c',
     'command/restore.c',

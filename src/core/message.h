@@ -81,6 +81,7 @@ struct gr_command {
     bool anyhow;               // LOCK: any state will do if R replicas cannot be read
     bool counted;              // LOCK: the number of elements must be exact
     bool bare;                 // LOCK: the elements of a paged key need no values
+    bool ignores_string;       // LOCK: the step needs no string value (kept_value-2)
     bool keeps_lock;           // COMMIT
     bool fails_over;   // RUN, LOCK: the sender has skipped an owner that has failed (claim-5)
     bool accepts_full; // RUN, LOCK: a coordinator below its disk reserve will do (route-9)
@@ -119,6 +120,7 @@ struct gr_lock_grant {
     struct gr_pen pen;      // with which the transaction increments this key
     uint64_t term;          // of a strict key: gr_term_id; otherwise 0
     struct gr_wall now;     // of a strict key: the time at which it had not expired
+    bool keeps_value;       // the lock has the string of `state` (kept_value-1)
     // Never sent.
     uint16_t coordinator;
     bool local;

@@ -111,12 +111,15 @@ struct gr_msg_scan {
     gr_cursor cursor;
     uint32_t limit;
     struct gr_listing listing;
+    bool has_sum;
+    struct gr_sum sum; // of the sender's replica (keys-9)
 };
 
 struct gr_msg_page {
     struct gr_key_page keys;
     struct gr_skipped skipped;
     bool has_skipped; // It answers a SCAN with a listing.
+    bool is_same;     // The replica has the sum of that SCAN, and the page is empty.
     bool unverified;  // as in a STATE
 };
 

@@ -69,6 +69,7 @@ struct gr_node_config {
     size_t cache_bytes_max;      // of the record cache
     size_t cache_value_max;      // a record with more value bytes is cached without its values
     uint32_t cache_keys_percent; // of the cache, that a scrub may fill with keys (cache-3); 0: none
+    size_t kept_value_min;       // of a string that a lock keeps (command/kept_value.c)
     size_t inline_bytes_max;     // of a collection that is stored in one row (data/row_layout.c)
     uint32_t page_rows;          // a collection with more rows is paged; likewise
     uint32_t batch_elements;     // of a key, that one batch writes or one read names

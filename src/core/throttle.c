@@ -411,7 +411,8 @@ struct gr_instant gr_throttle_next(
 {
     enum { CREDIT_US = 10000 }; // credit can arrive at any time
     int64_t us = wait_us(throttle->allowance, cost_rate(throttle), work);
-    if (work == GR_WORK_HINTS || work == GR_WORK_EXPIRY || work == GR_WORK_STRIP)
+    if (work == GR_WORK_REPAIR || work == GR_WORK_HINTS || work == GR_WORK_EXPIRY ||
+        work == GR_WORK_STRIP)
         us = GR_MIN(us, CREDIT_US);
     if (is_capped(throttle))
         us = GR_MAX(us, wait_us(throttle->traffic, throttle->config.bandwidth, work));

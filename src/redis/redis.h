@@ -105,6 +105,8 @@ enum gr_redis_transfer {
     GR_REDIS_TRANSFERS
 };
 
+enum { GR_REDIS_SIZE_HINTS = 64 };
+
 // What all sessions of a node have in common. Zeroed at first.
 struct gr_redis_shared {
     struct gr_redis_budget budget;
@@ -129,6 +131,10 @@ struct gr_redis_shared {
     struct gr_users
         users; // the host changes them, then calls gr_redis_users_changed for every session
     struct gr_list denials; // ACL LOG
+    struct gr_redis_size_hint {
+        uint64_t key_hash;
+        uint32_t size, uses;
+    } size_hint[GR_REDIS_SIZE_HINTS]; // redis_random-8
     struct {
         uint64_t client; // a hash of its user, name and host
         struct gr_wall at;

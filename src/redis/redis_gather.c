@@ -10,6 +10,8 @@
 //   redis_gather-4  Units that include a block or script become visible in their order, unless write_order is
 //       `overlap`. Each key has one write, so only consecutive units on that key alone can share it.
 //       Gathering ends before any other reuse of a key.
+//   redis_gather-5  An SPOP loads its key again for each window, and holds the lock meanwhile. Fewer than DRAWS_MIN units
+//       with one are cheaper without a lock.
 //
 // Owns: nothing. Everything is in the transaction's arena. Limits: the constants below.
 #include "redis/cluster/slots.h"
@@ -21,6 +23,7 @@ enum {
     KEYS_MAX = 256,
     INPUT_BYTES_MAX = 256 << 10,
     GAP_MAX = 4,
+    DRAWS_MIN = 4,
     FIRST_COMMITS = 4
 };
 
@@ -215,6 +218,7 @@ bool gr_redis_gather_units(struct gr_redis *session, uint8_t units_max)
     reader.input.size = GR_MIN(reader.input.size, (size_t)INPUT_BYTES_MAX);
     gr_resp_parser_init(&reader.parser, session->parser.command_max, session->parser.bulk_max);
     uint32_t keys = 0;
+    bool draws = false;
     struct order order = {0};
     bool overlaps =
         session->host.agreed(session->host.host, GR_AGREED_WRITE_ORDER) == GR_WRITE_ORDER_OVERLAP;
@@ -223,6 +227,7 @@ bool gr_redis_gather_units(struct gr_redis *session, uint8_t units_max)
         if ((all->unit[count++] = read_unit(&reader)) == NULL ||
             !(overlaps || keeps_order(session, &order, reader.cmd)))
             break;
+        draws |= reader.cmd->spec->take == gr_redis_take_spop;
         if (!stalls(&tx->declared, reader.cmd))
             continue;
         all->count = count;
@@ -235,5 +240,5 @@ bool gr_redis_gather_units(struct gr_redis *session, uint8_t units_max)
     gr_resp_parser_deinit(&reader.parser);
     tx->declared.count = keys;
     tx->declared.units = all->count;
-    return all->count > 1;
+    return all->count >= (draws ? DRAWS_MIN : 2); // redis_gather-5
 }

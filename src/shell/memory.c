@@ -6,12 +6,13 @@
 //   memory-2  MARGIN_BYTES above it, the allocator returns its freed pages. The record cache gives up what is
 //       still too much, up to a quarter of its size. It grows again when there is room.
 //       Below that limit, the allocator returns only the pages that have long been unused.
+//   memory-3  The rows of large collections take up to a quarter of header_cache. The record cache has what they leave.
 //
 // Owns: server->cache_withheld.
 #include "shell/inside.h"
 #include "shell/os/machine.h"
 
-enum { MARGIN_BYTES = 128 << 20 };
+enum { MARGIN_BYTES = 128 << 20, ROW_STEP_BYTES = 64 << 10 };
 
 void gr_memory_look(struct gr_server *server)
 {
@@ -23,8 +24,12 @@ void gr_memory_look(struct gr_server *server)
     uint64_t resident = gr_machine_resident_bytes();
     uint64_t withheld =
         gr_machine_withhold(server->cache_withheld, records, resident, sum + MARGIN_BYTES);
-    if (withheld == server->cache_withheld || server->node == NULL)
+    if (server->node == NULL)
         return;
     server->cache_withheld = withheld;
-    gr_turn_step(server, &(struct gr_event){.type = GR_EVENT_CACHE, .number = records - withheld});
+    records -= withheld;
+    size_t rows = gr_storage_limit_rows(server->storage, records / GR_ROW_CACHE_SHARE); // memory-3
+    records -= rows / ROW_STEP_BYTES * ROW_STEP_BYTES;
+    if (records != gr_node_config(server->node)->cache_bytes_max)
+        gr_turn_step(server, &(struct gr_event){.type = GR_EVENT_CACHE, .number = records});
 }

@@ -244,6 +244,8 @@ static enum gr_err open_run(struct gr_server *server, char *ret_why, size_t why_
         .is_narrow = gr_space_is_narrow(server),
         .has_log = gr_switch_spoken(server) >= GR_SPOKEN_REDO_LOG,
         .table_files = server->space.table_files,
+        .row_cache_bytes =
+            (size_t)gr_config_number(server->config, GR_SETTING_HEADER_CACHE) / GR_ROW_CACHE_SHARE,
         .partitions = server->cluster.partitions,
         .loop = &server->loop,
         .reclaim = &server->space.reclaim,

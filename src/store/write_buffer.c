@@ -13,7 +13,7 @@
 
 #include "base/arena.h"
 #include "base/hash.h"
-#include "base/map.h"
+#include "base/tree.h"
 #include "store/split.h"
 
 enum {
@@ -32,16 +32,12 @@ struct version {
 };
 
 struct row {
-    struct gr_map_node by_key; // first; its hash is also the priority in the tree
     struct version *latest;
-    struct row *child[2]; // In the unsorted list, the first is the next row.
-    uint32_t key_size;
-    uint8_t key[];
+    struct gr_tree_node node; // In the unsorted list, its first child is the next node.
 };
 
 struct group {
-    struct row *unsorted;
-    struct row *root; // of a treap
+    struct gr_tree_node *unsorted, *root;
 };
 
 struct kind {
@@ -130,15 +126,13 @@ static uint32_t group_of(struct gr_bytes key)
 
 static struct gr_bytes key_of(const struct row *row)
 {
-    return gr_bytes(row->key, row->key_size);
+    return gr_tree_key(&row->node);
 }
 
 static struct row *find(const struct gr_write_buffer *buffer, struct gr_bytes key, uint64_t hash)
 {
-    struct gr_map_node *link = gr_map_first(&buffer->rows, hash);
-    while (link != NULL && !gr_bytes_equal(key_of((struct row *)link), key))
-        link = gr_map_again(link);
-    return (struct row *)link;
+    struct gr_tree_node *node = gr_tree_find(&buffer->rows, key, hash);
+    return node == NULL ? NULL : GR_CONTAINER(node, struct row, node);
 }
 
 static struct row *new_row(struct gr_write_buffer *buffer, struct gr_bytes key, uint64_t hash)
@@ -148,15 +142,12 @@ static struct row *new_row(struct gr_write_buffer *buffer, struct gr_bytes key, 
     if (*kind == NULL)
         *kind = memset(gr_hook_memory(NULL, sizeof **kind), 0, sizeof **kind);
     struct group *group = &(*kind)->group[at % GROUPS];
-    struct row *row = gr_arena_take(&buffer->arena, offsetof(struct row, key) + key.size);
+    struct row *row = gr_arena_take(&buffer->arena, offsetof(struct row, node.key) + key.size);
     row->latest = NULL;
-    row->child[0] = group->unsorted;
-    row->key_size = (uint32_t)key.size;
-    if (key.size > 0)
-        memcpy(row->key, key.data, key.size);
-    group->unsorted = row;
+    gr_tree_node_init(&row->node, &buffer->rows, key, hash);
+    row->node.child[0] = group->unsorted;
+    group->unsorted = &row->node;
     (*kind)->used[at % GROUPS / 64] |= (uint64_t)1 << at % 64;
-    gr_map_insert(&buffer->rows, &row->by_key, hash);
     return row;
 }
 
@@ -240,42 +231,41 @@ bool gr_write_buffer_find(
 
 // ---- in order --------------------------------------------------------------------------------
 
-// Returns the new root.
-static struct row *insert(struct row *root, struct row *row)
-{
-    if (root == NULL)
-        return row;
-    int side = gr_bytes_compare(key_of(row), key_of(root)) > 0;
-    struct row *child = root->child[side] = insert(root->child[side], row);
-    if (child->by_key.hash <= root->by_key.hash)
-        return root;
-    root->child[side] = child->child[!side];
-    child->child[!side] = root;
-    return child;
-}
-
 struct collection {
     const struct gr_buffer_cursor *cursor;
     const struct row *row[GR_CURSOR_ROWS];
     uint32_t count;
 };
 
-// Collects the first rows of the tree that the cursor has not passed.
-static void collect(const struct row *row, struct collection *found)
+// The cursor has passed that key, or its range begins after it.
+static bool is_behind(const struct gr_buffer_cursor *cursor, struct gr_bytes key)
+{
+    if (cursor->last.data != NULL)
+        return gr_bytes_compare(key, cursor->last) * (cursor->reverse ? -1 : 1) <= 0;
+    return cursor->reverse ? cursor->to.size > 0 && gr_bytes_compare(key, cursor->to) >= 0
+                           : gr_bytes_compare(key, cursor->from) < 0;
+}
+
+static bool is_beyond(const struct gr_buffer_cursor *cursor, struct gr_bytes key)
+{
+    return cursor->reverse ? gr_bytes_compare(key, cursor->from) < 0
+                           : cursor->to.size > 0 && gr_bytes_compare(key, cursor->to) >= 0;
+}
+
+// Collects the next rows of the cursor from a subtree. The flags say if it may have rows behind or beyond those.
+static void collect(
+    const struct gr_tree_node *node, struct collection *found, bool has_behind, bool has_beyond)
 {
     const struct gr_buffer_cursor *cursor = found->cursor;
-    for (; row != NULL && found->count < GR_CURSOR_ROWS; row = row->child[!cursor->reverse]) {
-        struct gr_bytes key = key_of(row);
-        bool is_low = gr_bytes_compare(key, cursor->from) < 0;
-        bool is_high = cursor->to.size > 0 && gr_bytes_compare(key, cursor->to) >= 0;
-        int order = cursor->last.data == NULL ? 0 : gr_bytes_compare(key, cursor->last);
-        bool is_passed = cursor->last.data != NULL && (cursor->reverse ? order >= 0 : order <= 0);
-        if (is_passed || (cursor->reverse ? is_high : is_low))
+    for (; node != NULL && found->count < GR_CURSOR_ROWS; node = node->child[!cursor->reverse]) {
+        if (has_behind && is_behind(cursor, gr_tree_key(node)))
             continue;
-        collect(row->child[cursor->reverse], found);
-        if (is_low || is_high || found->count == GR_CURSOR_ROWS)
+        bool ends = has_beyond && is_beyond(cursor, gr_tree_key(node));
+        collect(node->child[cursor->reverse], found, has_behind, ends);
+        if (ends || found->count == GR_CURSOR_ROWS)
             return;
-        found->row[found->count++] = row;
+        found->row[found->count++] = GR_CONTAINER(node, struct row, node);
+        has_behind = false;
     }
 }
 
@@ -308,17 +298,16 @@ static void refill(struct gr_buffer_cursor *cursor)
     pthread_mutex_lock(&buffer->order_lock);
     pthread_mutex_lock(buffer->lock);
     struct group *group = seek_group(cursor);
-    struct row *unsorted = group != NULL ? group->unsorted : NULL;
+    struct gr_tree_node *unsorted = group != NULL ? group->unsorted : NULL;
     if (group != NULL)
         group->unsorted = NULL;
     pthread_mutex_unlock(buffer->lock);
-    for (struct row *row = unsorted, *next; row != NULL; row = next) {
-        next = row->child[0];
-        row->child[0] = row->child[1] = NULL;
-        group->root = insert(group->root, row);
+    for (struct gr_tree_node *node = unsorted, *next; node != NULL; node = next) {
+        next = node->child[0];
+        gr_tree_insert(&group->root, node);
     }
     if (group != NULL)
-        collect(group->root, &found);
+        collect(group->root, &found, true, true);
     pthread_mutex_unlock(&buffer->order_lock);
 
     cursor->has_ended = group == NULL;

@@ -253,6 +253,37 @@ static void whole_key_is_sorted(void)
     trio_check(is_sorted, "all members arrive in the order of their names");
 }
 
+static size_t bytes_sent;
+
+static bool count_bytes(int from, int to, const struct gr_message *message, size_t frame_bytes)
+{
+    (void)from, (void)to, (void)message;
+    bytes_sent += frame_bytes;
+    return false;
+}
+
+static size_t bytes_of_removal(const char *command, const char *reply)
+{
+    bytes_sent = 0;
+    trio_expect(B, command, reply);
+    return bytes_sent;
+}
+
+// edit-4.
+static void lrem_reads_only_near_its_end(void)
+{
+    for (int i = 0; i < 3000; i += 4)
+        (void)trio_ask(A, "RPUSH l e%d e%d e%d e%d", i, i + 1, i + 2, i + 3);
+    trio_mend();
+    trio_watch(count_bytes);
+    size_t far = bytes_of_removal("LREM l 1 e2900", "1");
+    trio_check(bytes_of_removal("LREM l 1 e3", "1") < far / 20, "the head is cheap");
+    trio_check(bytes_of_removal("LREM l -1 e2990", "1") < far / 20, "the tail is cheap");
+    trio_check(bytes_of_removal("LREM l 1 e100", "1") < far / 4, "the second step is short");
+    trio_expect(B, "LREM l 1 none", "0");
+    trio_everywhere("LLEN l", "2996");
+}
+
 int main(void)
 {
     static const struct trio_story stories[] = {
@@ -270,6 +301,7 @@ int main(void)
         {"blocks that change the type reply as for a small key", replies_as_for_a_small_key, 2,
             {0}},
         {"a whole key is sorted", whole_key_is_sorted, 2, {0}},
+        {"LREM reads only near its end", lrem_reads_only_near_its_end, 2, {0}},
         {"pops share their reads", pops_share_reads, 2, {0}},
     };
     return trio_tell(stories, GR_COUNT(stories));

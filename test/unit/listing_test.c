@@ -143,6 +143,26 @@ static void a_flushed_set_is_not_listed(void)
     trio_everywhere("KEYS *", "[]");
 }
 
+// keys-9.
+static void equal_replicas_send_no_keys(void)
+{
+    trio_expect(A, "SET k v", "OK");
+    trio_mend();
+    trio_cut(C);
+    trio_expect(A, "KEYS *", "[k]");
+    uint64_t same = trio_reached(B, GR_PROBE_SCAN_SAME);
+    trio_check(same > 0, "the checksums are compared");
+    trio_props("default", "r", "1");
+    trio_props("default", "w", "1");
+    alone(B, "SET only-b v", "OK");
+    trio_props("default", "r", "2");
+    trio_drop(GR_MSG_PROBE, true);
+    trio_drop(GR_MSG_DELTA, true);
+    trio_link(A, B, true);
+    trio_expect(A, "KEYS only*", "[only-b]");
+    trio_check(trio_reached(B, GR_PROBE_SCAN_SAME) == 2 * same - 1, "one partition is read");
+}
+
 int main(void)
 {
     static const struct trio_story story[] = {
@@ -152,6 +172,7 @@ int main(void)
         {"two removals empty a set", two_removals_empty_a_set, 1, {0}},
         {"an addition survives a delete", an_addition_survives_a_delete, 1, {0}},
         {"listings agree with reads", listings_agree_with_reads, 1, {0}},
+        {"equal replicas send no keys", equal_replicas_send_no_keys, 2, {0}},
         {"a summary has the TTL", a_summary_has_the_ttl, 2, {0}},
         {"a flushed set is not listed", a_flushed_set_is_not_listed, 2, {0}},
     };

@@ -80,6 +80,67 @@ static void describes_a_counter(void)
     trio_everywhere("EXISTS k none", "1");
 }
 
+// ---- in transactions (kept_value.c) ----
+
+static const char LONG_VALUE[] = "a-value-that-no-message-of-a-ttl-update-may-carry";
+static int values_sent;
+
+static bool count_values(int from, int to, const struct gr_message *message, size_t frame_bytes)
+{
+    (void)from, (void)to, (void)frame_bytes;
+    const struct gr_record *record = NULL;
+    if (message->type == GR_MSG_COMMAND)
+        record = &message->command->draft;
+    else if (message->type == GR_MSG_RESULT && message->result->grant != NULL)
+        record = &message->result->grant->state;
+    values_sent += record != NULL && gr_record_value_bytes(record) > 0;
+    return false;
+}
+
+static void begin_block(void)
+{
+    for (int node = A; node < TRIO; node++)
+        trio_config(node)->kept_value_min = sizeof LONG_VALUE - 1;
+    restart_all();
+    trio_check(trio_ask(A, "SET k %s", LONG_VALUE)[0] == 'O', "the value is written");
+    values_sent = 0;
+    trio_watch(count_values);
+    trio_expect(B, "MULTI", "OK");
+    queue(B, "EXPIRE k 100");
+    queue(B, "EXPIRE k 200");
+}
+
+// kept_value-1, kept_value-3.
+static void a_block_sends_no_value(void)
+{
+    begin_block();
+    trio_expect(B, "EXEC", "[1 1]");
+    trio_check(values_sent == 0, "neither the grant nor the commit has the value");
+    for (int node = A; node < TRIO; node++)
+        expect_stored(node, LONG_VALUE);
+    trio_everywhere("TTL k", "200");
+}
+
+// kept_value-2.
+static void a_later_step_loads_the_value(void)
+{
+    begin_block();
+    queue(B, "GETRANGE k 0 6");
+    trio_expect(B, "EXEC", "[1 1 a-value]");
+    trio_check(values_sent == 1, "only one grant has the value");
+    trio_everywhere("GET k", LONG_VALUE);
+    trio_everywhere("TTL k", "200");
+}
+
+// kept_value-3.
+static void a_block_with_two_keys_commits_both(void)
+{
+    begin_block();
+    queue(B, "INCR other");
+    trio_expect(B, "EXEC", "[1 1 1]");
+    trio_everywhere("GET k", LONG_VALUE);
+}
+
 int main(void)
 {
     static const struct trio_story story[] = {
@@ -90,6 +151,9 @@ int main(void)
         {"a cold value is sent", a_cold_value_is_sent, 2, {0}},
         {"a counter is described", describes_a_counter, 2, {0}},
         {"a paged key is replaced", a_paged_key_is_replaced, 2, {0}},
+        {"a block sends no value", a_block_sends_no_value, 2, {0}},
+        {"a later step loads the value", a_later_step_loads_the_value, 2, {0}},
+        {"a block with two keys commits both", a_block_with_two_keys_commits_both, 2, {0}},
     };
     return trio_tell(story, GR_COUNT(story));
 }

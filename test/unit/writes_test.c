@@ -68,7 +68,9 @@ static struct gr_event fail_a_sync(uint64_t write_count)
     assert_int_equal(uv_loop_init(&loop), 0);
     struct gr_wakeup *wakeup = gr_wakeup_new(&loop, on_wake, &loop);
     assert_non_null(wakeup);
-    struct gr_writes *writes = gr_writes_new(&fragile.store, wakeup, (struct gr_span){0});
+    static struct gr_collections_cache collections;
+    struct gr_writes *writes =
+        gr_writes_new(&fragile.store, &collections, wakeup, (struct gr_span){0});
     gr_writes_begin(writes, (struct gr_actor){.store = 1});
 
     for (uint64_t number = 1; number <= write_count; number++) {

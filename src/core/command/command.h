@@ -63,6 +63,8 @@ bool gr_decide_needs_total(const struct gr_request *request);
 bool gr_decide_only_adds(const struct gr_request *request);
 // decide-6. It names many fields of a hash, and needs none of their values.
 bool gr_decide_skips_values(const struct gr_request *request);
+// The request does not depend on the value of a string.
+bool gr_decide_ignores_string(const struct gr_request *request);
 // decide-7. It deletes the key, or elements that it names.
 bool gr_decide_removes(const struct gr_request *request);
 // For edit.c: the error of a command whose check of the collection's size has that result.
@@ -265,5 +267,14 @@ void gr_moves_deinit(struct gr_node *node); // after all transactions have ended
 // The transaction's write with this number has more acknowledgements.
 void gr_commit_acked(
     struct gr_node *node, uint64_t transaction, uint64_t write, uint8_t acks, uint8_t durable);
+
+// ---- kept_value.c ------------------------------------------------------------------------------
+
+// Completes a grant of that lock. Its state may then be in node->scratch.
+void gr_kept_value_grant(struct gr_node *node, struct gr_lock *lock,
+    const struct gr_command *command, struct gr_lock_grant *grant);
+// Puts the lock's value into a draft that is in `arena`. `lock` may be NULL. False: the draft still lacks a value.
+bool gr_kept_value_restore(
+    const struct gr_lock *lock, struct gr_arena *arena, struct gr_record *draft);
 
 #endif

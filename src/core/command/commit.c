@@ -89,7 +89,7 @@ static void send_part(
 {
     struct gr_command command = gr_transaction_command(tx, key, GR_COMMAND_COMMIT);
     command.parts = parts;
-    command.draft = key->copy.draft.record;
+    command.draft = gr_kept_value_omit(node, key, &key->copy.draft.record);
     command.counts = key->counts;
     command.time_us = gr_transaction_time(node);
     command.degraded = key->is_degraded;

@@ -9,9 +9,13 @@
 //   edit-3  Limits are checked against the data that was read, and reject only commands that make
 //       the key grow. Concurrent writes can exceed a limit together, because a merge discards
 //       nothing. A transaction checks its result instead (transaction_limits-3).
+//   edit-4  A search for equal elements may begin with a short step. Each further step is STEP_GROWTH times as long, so
+//       its cost follows the distance from the end. A key that was read whole needs only one step.
 //
 // Owns: nothing.
 #include "core/command/command.h"
+
+enum { STEP_GROWTH = 16 };
 
 // Of some names those that are there, and the bytes that they count for.
 struct found {
@@ -78,7 +82,13 @@ static struct gr_scope pick(struct gr_node *node, struct gr_decision *d)
     }
     d->result.item = item;
     d->result.item_count = request->want_old ? count : 0;
-    d->result.more = count < wanted ? read->more : NULL;
+    if (count < wanted && read->more != NULL) { // edit-4
+        struct gr_section *more = gr_arena_new(&node->scratch, struct gr_section);
+        *more = *read->more;
+        if (request->options & GR_ONLY_EQUAL)
+            more->limit = (uint32_t)GR_MIN((uint64_t)more->limit * STEP_GROWTH, GR_BATCH_ELEMENTS);
+        d->result.more = more;
+    }
     return (struct gr_scope){
         .type = request->scope.type, .name = name, .count = gr_names_sort(name, count)};
 }

@@ -218,6 +218,9 @@ static void send_grant(struct gr_node *node, struct gr_task *task, const struct 
     const struct gr_pen *pen)
 {
     struct gr_lock_grant grant = {.state = *seen, .pen = *pen, .is_ownerless = task->is_ownerless};
+    struct gr_lock *lock = gr_locks_find(node, key_of(task), &task->owner);
+    if (lock != NULL)
+        gr_kept_value_grant(node, lock, &task->command, &grant);
     gr_node_emit_read(node, &task->command, &seen->context, task->read_owners);
     finish(node, task,
         &(struct gr_result){.grant = &grant,
@@ -624,12 +627,13 @@ void gr_execute_start(
     task->owner = (struct gr_lock_owner){.transaction = command->transaction,
         .age = command->age,
         .member = gr_asker_member(node, asker)};
-    struct gr_lock *lock =
-        command->has_lock ? gr_locks_find(node, key_of(task), &task->owner) : NULL;
+    bool has_lock = command->has_lock || command->kind == GR_COMMAND_COMMIT;
+    struct gr_lock *lock = has_lock ? gr_locks_find(node, key_of(task), &task->owner) : NULL;
     if (lock != NULL)
         lock->used = node->now;
     struct gr_result refusal;
-    if (gr_task_has_lost_lock(node, task))
+    if (gr_task_has_lost_lock(node, task) ||
+        !gr_kept_value_restore(lock, &task->call.arena, &task->command.draft))
         refuse(node, task, GR_ERR_RESTART);
     else if (command->kind == GR_COMMAND_COMMIT)
         start_commit(node, task);

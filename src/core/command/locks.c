@@ -90,7 +90,8 @@ static void detach(struct gr_node *node, struct holder *holder, struct gr_lock *
 {
     gr_lock_detach(node, lock);
     gr_list_remove(&holder->locks, &lock->link);
-    node->memory -= bytes_of(lock);
+    node->memory -= bytes_of(lock) + lock->arena.bytes;
+    gr_arena_deinit(&lock->arena);
     node->stats.locks--;
     struct gr_coordination *coordination = &partition_of(node, &lock->latch->key)->coordination;
     coordination->locks--;

@@ -172,6 +172,8 @@ static void on_locked(struct gr_node *node, const struct gr_asker *asker,
         gr_transaction_note_time(node, result->time_us);
         if (tx->has_strict || grant->term != 0)
             gr_strict_on_grant(node, tx, key, grant, !key->locked);
+        if (grant->keeps_value || !key->locked)
+            key->kept = grant->keeps_value ? grant->state.sibling->dot : (struct gr_dot){};
         tx->locked += !key->locked;
         key->locked = true;
         key->coordinator = grant->coordinator;
@@ -222,6 +224,8 @@ static void load(struct gr_node *node, struct gr_transaction *tx, struct gr_used
     command.degraded = gr_transaction_may_degrade(node, tx, &step->request);
     command.counted = gr_decide_counts(&step->request) && key->exceptions == NULL;
     command.bare = key->copy.skips_values && key->exceptions == NULL;
+    command.ignores_string =
+        node->config.spoken >= GR_SPOKEN_KEPT_VALUE && gr_decide_ignores_string(&step->request);
     key->loading = true;
     tx->loading++;
     struct gr_asker asker = {

@@ -77,7 +77,8 @@ struct gr_used_key {
     struct gr_working copy;
     struct gr_exceptions *exceptions; // the scan for its first step, or NULL
     struct gr_excess excess;
-    uint64_t digest; // transaction-8: of the elements that it has read
+    struct gr_dot kept; // of the string that its lock keeps (kept_value-1)
+    uint64_t digest;    // transaction-8: of the elements that it has read
     bool has_digest;
     bool has_changed;         // another writer has changed them since
     bool has_removed;         // exceptions-5
@@ -337,5 +338,11 @@ uint32_t gr_commit_add_write(struct gr_node *node, struct gr_transaction *tx);
 struct gr_acks gr_commit_acks(const struct gr_transaction *tx);
 // No further acknowledgement can change them.
 bool gr_commit_is_settled(const struct gr_node *node, const struct gr_transaction *tx);
+
+// ---- kept_value.c ------------------------------------------------------------------------------
+
+// The draft as a commit sends it, in node->scratch.
+struct gr_record gr_kept_value_omit(
+    struct gr_node *node, const struct gr_used_key *key, const struct gr_record *draft);
 
 #endif

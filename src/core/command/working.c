@@ -273,6 +273,9 @@ bool gr_working_view(struct gr_node *node, struct gr_working *copy,
     if (!copy->loaded || copy->is_outdated)
         return false;
     *ret = copy->state.record;
+    if (!gr_record_complete(&(struct gr_record){.sibling = ret->sibling, .count = ret->count}) &&
+        !gr_decide_ignores_string(request)) // kept_value-2
+        return false;
     bool pushes = request->op == GR_OP_UPDATE && request->verb == GR_VERB_INSERT &&
                   needed.type == GR_TYPE_LIST && needed.section != NULL;
     if (pushes && (copy->counted || !gr_record_is_part(ret)) && ret->folder != NULL) { // working-6

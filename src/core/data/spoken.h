@@ -9,11 +9,13 @@
 enum { GR_SPOKEN_OLDEST = 8, GR_SPOKEN_NEWEST = 9 };
 
 enum {
-    GR_SPOKEN_CHOSEN_N = 9, // the metadata entry which records that the operator has set N
-    GR_SPOKEN_METADATA = 9, // catalogs, and the confirmation of changes
-    GR_SPOKEN_MOVES = 9,    // messages say that their sender is writing a move
-    GR_SPOKEN_SURVEY = 9,   // flush watermarks are collected
-    GR_SPOKEN_REDO_LOG = 9, // the store has a redo log
+    GR_SPOKEN_CHOSEN_N = 9,   // the metadata entry which records that the operator has set N
+    GR_SPOKEN_METADATA = 9,   // catalogs, and the confirmation of changes
+    GR_SPOKEN_MOVES = 9,      // messages say that their sender is writing a move
+    GR_SPOKEN_SURVEY = 9,     // flush watermarks are collected
+    GR_SPOKEN_REDO_LOG = 9,   // the store has a redo log
+    GR_SPOKEN_KEPT_VALUE = 9, // a lock keeps a large string for its transaction
+    GR_SPOKEN_SCAN_SUM = 9,   // a SCAN may be answered with a comparison of checksums
 };
 
 #endif

@@ -62,6 +62,8 @@ struct gr_lock {
     uint32_t damages;         // The partition's corruption count at that time.
     struct gr_instant used;   // The owner's latest request under this lock, or 0 (execute-9).
     uint64_t term;            // The term that has granted it, or 0 for an ordinary key.
+    struct gr_record kept;    // A large string that it has granted, or nothing (kept_value-1).
+    struct gr_arena arena;    // This holds `kept`.
 };
 
 // Represents a write that has not reached W yet, or a reply that must follow such writes (lock-4).

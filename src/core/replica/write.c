@@ -302,12 +302,13 @@ static struct gr_sum hash_before(
 }
 
 // throttle-8. One of the N replicas deletes an expired key, and it may work at twice the clients' pace
-// to make up for the time between two sweeps.
+// to make up for the time between two sweeps. Repair reads the keys that a replica has, so it too must outpace writes.
 static void earn_credit(struct gr_node *node, const struct gr_keyop *op,
     const struct gr_store_write *write, bool has_ttl)
 {
     if (write->record == NULL || (op->kind != GR_KEYOP_PUT && op->kind != GR_KEYOP_DELTA))
         return;
+    gr_throttle_credit(&node->throttle, GR_WORK_REPAIR, GR_RECORD_COST);
     if (has_ttl)
         gr_throttle_credit(&node->throttle, GR_WORK_EXPIRY, 2 * GR_RECORD_COST / node->ring->n);
     if (write->leftover > 0)

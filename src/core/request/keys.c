@@ -17,6 +17,8 @@
 //       uses only names, so all holders leave out the same keys. Those count toward `limit` as a fraction.
 //   keys-8  Holders send a summary of each collection. If the summaries of a key differ, or do not determine
 //       its type (value-3), the page is read again with the elements. So is one that may count flushed elements.
+//   keys-9  If this node reads a page itself, the others get the checksum of its partition. A holder with the same one
+//       reads nothing, and that page counts for it too. If that page is late or fails, the holder is asked again.
 //
 // Owns: pages are copied into the call's arena. Bounds: about `limit` keys, or ARENA_BYTES_MAX and
 // the pages then at hand in one call; and it ends with the first partition behind PATIENCE_MS, so
@@ -34,11 +36,12 @@ enum {
     RETRIES_MAX = 100
 };
 
-enum page_state { UNASKED, ASKED, LATE, ANSWERED, FAILED };
+enum page_state { UNASKED, ASKED, LATE, SAME, ANSWERED, FAILED };
 
 struct page {
     uint8_t state;
     bool unverified;
+    bool is_copy; // of this node's page (keys-9)
     const struct gr_entry *entry;
     uint32_t count, at;
     struct gr_context fill;
@@ -126,6 +129,29 @@ static void read_page(struct gr_node *node, struct gr_page want, const struct gr
             .listing = &scan->listing});
 }
 
+// keys-9. The checksum describes what a page would show.
+static bool can_compare(const struct gr_node *node, uint32_t partition)
+{
+    const struct gr_partition *p = &node->partition[partition];
+    return !gr_unverified(node, partition) && !p->unswept && p->staged.count == 0 &&
+           node->store == GR_OK && node->hidden == 0;
+}
+
+static bool answers_same(struct gr_node *node, uint16_t peer, const struct gr_message *message)
+{
+    const struct gr_partition *p = &node->partition[message->scan.partition];
+    if (!message->scan.has_sum || !can_compare(node, message->scan.partition) ||
+        !gr_sum_equal(p->sum, message->scan.sum))
+        return false;
+    gr_probe(&node->probes, GR_PROBE_SCAN_SAME);
+    (void)gr_node_send(node, peer,
+        &(struct gr_message){.type = GR_MSG_PAGE,
+            .id = message->id,
+            .floors = p->floors,
+            .page = {.has_skipped = true, .is_same = true}});
+    return true;
+}
+
 void gr_keys_on_message(struct gr_node *node, uint16_t peer, const struct gr_message *message)
 {
     gr_assert(message->type == GR_MSG_SCAN);
@@ -136,6 +162,8 @@ void gr_keys_on_message(struct gr_node *node, uint16_t peer, const struct gr_mes
         refusal.status = GR_ERR_NOT_OWNER;
     else if (node->partition[message->scan.partition].damage != NULL)
         refusal.status = GR_ERR_CORRUPT;
+    else if (answers_same(node, peer, message))
+        return;
     else if (node->pages.count < node->config.calls_max) {
         read_page(node, (struct gr_page){.peer = peer, .peer_call = message->id}, &message->scan);
         return;
@@ -228,7 +256,7 @@ static bool is_settled(
     bool settled = gr_value_tells(&entry->record, &value);
     for (uint8_t i = 0; i < scan->list.n && settled; i++) {
         const struct page *other = &scan->page[i];
-        if (other->state != ANSWERED || i == position)
+        if (other->state != ANSWERED || other->is_copy || i == position)
             continue;
         while (
             next[i] < other->count && gr_key_compare(&other->entry[next[i]].key, &entry->key) < 0)
@@ -297,7 +325,7 @@ static bool alive(struct gr_node *node, struct gr_keys *scan, const struct gr_ke
     struct gr_record merged = GR_RECORD_NOTHING, summary = GR_RECORD_NOTHING;
     for (uint8_t i = 0; i < scan->list.n; i++) {
         struct page *page = &scan->page[i];
-        if (page->state != ANSWERED)
+        if (page->state != ANSWERED || page->is_copy)
             continue;
         struct gr_record held = take_state(node, page, key);
         if (gr_listing_is_summary(&held)) // keys-8: the other states are the same
@@ -335,6 +363,8 @@ static void merge_pages(struct gr_node *node, struct gr_keys *scan)
     }
     int disputed = unverified ? find_disputed(node, scan, end) : -1;
     if (disputed >= 0) { // keys-4
+        for (uint8_t i = 0; i < scan->list.n; i++)
+            scan->page[i].state = scan->page[i].is_copy ? UNASKED : scan->page[i].state;
         scan->page[disputed] = (struct page){.state = FAILED};
         scan->disputed = true;
         if (gr_need_met(&scan->need, positions(scan, ANSWERED)))
@@ -364,7 +394,15 @@ static void merge_pages(struct gr_node *node, struct gr_keys *scan)
         ask_partition(node, scan);
 }
 
-static bool ask(struct gr_node *node, struct gr_keys *scan, uint8_t position)
+// The state of this node's own page.
+static enum page_state own_state(const struct gr_node *node, const struct gr_keys *scan)
+{
+    int own = gr_preference_voted(&scan->list, node->config.self);
+    return own >= 0 ? scan->page[own].state : FAILED;
+}
+
+// `is_first`: this node's own page, if any, is asked for in the same step, so it includes the present checksum.
+static bool ask(struct gr_node *node, struct gr_keys *scan, uint8_t position, bool is_first)
 {
     gr_assert(scan->page[position].state == UNASKED);
     uint16_t member = scan->list.voter[position];
@@ -379,7 +417,11 @@ static bool ask(struct gr_node *node, struct gr_keys *scan, uint8_t position)
         .scan = {.partition = scan->partition,
             .cursor = scan->cursor,
             .limit = scan->limit,
-            .listing = scan->listing}};
+            .listing = scan->listing,
+            .has_sum = own_state(node, scan) == ASKED && is_first &&
+                       can_compare(node, scan->partition) &&
+                       node->config.spoken >= GR_SPOKEN_SCAN_SUM,
+            .sum = node->partition[scan->partition].sum}};
     if (own)
         read_page(node, (struct gr_page){.call = scan->call.id}, &message.scan);
     return own || gr_node_send(node, member, &message);
@@ -421,9 +463,12 @@ static int next_position(const struct gr_node *node, const struct gr_keys *scan,
 // Keeps R holders asked that are not late. Fails when too few are left.
 static void ask_more(struct gr_node *node, struct gr_keys *scan)
 {
-    uint8_t busy = positions(scan, ASKED) | positions(scan, ANSWERED);
+    for (uint8_t i = 0; i < scan->list.n && own_state(node, scan) != ASKED; i++) // keys-9
+        scan->page[i].state = scan->page[i].state == SAME ? UNASKED : scan->page[i].state;
+    uint8_t busy = positions(scan, ASKED) | positions(scan, SAME) | positions(scan, ANSWERED);
+    bool is_first = own_state(node, scan) == UNASKED;
     for (int i; (i = next_position(node, scan, busy)) >= 0;) {
-        bool asked = ask(node, scan, (uint8_t)i);
+        bool asked = ask(node, scan, (uint8_t)i, is_first);
         scan->page[i] = (struct page){.state = asked ? ASKED : FAILED, .asked_at = node->now};
         busy |= (uint8_t)(asked << i);
     }
@@ -463,6 +508,22 @@ static void ask_partition(struct gr_node *node, struct gr_keys *scan)
     ask_more(node, scan);
 }
 
+// keys-9. A copy of a page adds nothing to a merge, so it has no entries.
+static void merge_if_enough(struct gr_node *node, struct gr_keys *scan)
+{
+    int own = gr_preference_voted(&scan->list, node->config.self);
+    for (uint8_t i = 0; i < scan->list.n && own_state(node, scan) == ANSWERED; i++)
+        if (scan->page[i].state == SAME)
+            scan->page[i] = (struct page){.state = ANSWERED,
+                .is_copy = true,
+                .end = scan->page[own].end,
+                .skipped = scan->page[own].skipped};
+    if (gr_need_met(&scan->need, positions(scan, ANSWERED)))
+        merge_pages(node, scan);
+    else if (positions(scan, SAME) != 0)
+        ask_more(node, scan);
+}
+
 void gr_keys_on_page(
     struct gr_node *node, struct gr_call *call, uint16_t member, const struct gr_message *message)
 {
@@ -473,6 +534,11 @@ void gr_keys_on_page(
         return;
     const struct gr_key_page *keys = &message->page.keys;
     struct page *page = &scan->page[position];
+    if (message->status == GR_OK && message->page.is_same) {
+        page->state = SAME;
+        merge_if_enough(node, scan);
+        return;
+    }
     gr_cursor partition_end = (gr_cursor)gr_ring_first_slot(node->ring, scan->partition + 1) << 38;
     if (message->status != GR_OK || keys->end <= scan->cursor || keys->end > partition_end) {
         page->state = FAILED;
@@ -495,8 +561,7 @@ void gr_keys_on_page(
         .skipped = message->page.has_skipped ? message->page.skipped : (struct gr_skipped){0},
     };
     gr_call_account(node, call);
-    if (gr_need_met(&scan->need, positions(scan, ANSWERED)))
-        merge_pages(node, scan);
+    merge_if_enough(node, scan);
 }
 
 void gr_keys_on_link_down(struct gr_node *node, struct gr_call *call, uint16_t peer)

@@ -176,15 +176,19 @@ GR_REDIS_TAKE(ltrim)
 // LREM key count element
 GR_REDIS_PREPARE(lrem)
 {
+    enum { SPARE_ELEMENTS = 15 }; // of the first step
     (void)session;
     int64_t count;
     if (!gr_redis_integer(cmd, cmd->arg[2], &count) || !gr_redis_value_fits(cmd, cmd->arg[3]))
         return;
     struct gr_section section = gr_section_all(GR_ORDER_SCORE);
     section.reverse = count < 0;
+    uint64_t most = count < 0 ? -(uint64_t)count : (uint64_t)count;
+    if (most > 0) // edit-4
+        section.limit = (uint32_t)GR_MIN(most + SPARE_ELEMENTS, (uint64_t)section.limit);
     if (!gr_redis_ask_section(cmd, &section))
         return;
-    cmd->ask.limit = (uint32_t)GR_MIN(count < 0 ? -(uint64_t)count : (uint64_t)count, UINT32_MAX);
+    cmd->ask.limit = (uint32_t)GR_MIN(most, UINT32_MAX);
     cmd->ask.options = GR_ONLY_EQUAL;
     cmd->ask.value = cmd->arg[3];
 }

@@ -14,18 +14,21 @@
 //   redis_random-4  An SPOP of several members is a transaction, which draws them and then removes them by name. An SPOP
 //       of one member pops a slot.
 //   redis_random-5  Every element has the same chance: the range has a fixed width, so it includes each place equally
-//       often. The width is chosen to fill half of the slots. All are filled in one of 10^12 windows.
+//       often. The width is chosen to fill two thirds of the slots. One element in 4,000 is beyond its window's last slot.
 //   redis_random-6  The first request has an almost empty range. It returns the size of a large key. A small key
 //       ignores the range (gr_get_select), so it needs no second request.
 //   redis_random-7  After MISSES_MAX windows in a row without a new element, a window is the next elements at any distance.
 //       Draws thus end even if the places are uneven, as after the removal of the first pages of a scan.
+//   redis_random-8  The node remembers the sizes of large keys that SPOP has used. The next pops begin with a window, until
+//       they could have changed the size by a HINT_PARTS-th, but for HINT_USES_MAX pops at most.
 //
 // Owns: the drawn elements, in the command's page arena. Limits: ANY_MAX elements when repeats are allowed.
 #include "base/hash.h"
 #include "redis/data/redis_collect.h"
 
 enum { ANY_MAX = 1000000, WINDOWS = 16, WINDOW_MIN = 32, WINDOW_USUAL_MAX = 2048, SHARE = 16 };
-enum { SLOTS_MIN = 128, MISSES_MAX = 32 };
+enum { HINT_PARTS = 32, HINT_USES_MAX = 64 };
+enum { SLOTS_MIN = 48, MISSES_MAX = 32 };
 
 struct draw {
     int64_t count;   // as the client has given it
@@ -81,7 +84,7 @@ static struct gr_section next_window(struct gr_redis *session, struct draw *draw
         return section;
     }
     struct gr_section section = random_range( // redis_random-5
-        session, draw->size <= slots ? GR_PLACES : GR_PLACES / draw->size * (slots / 2));
+        session, draw->size <= slots ? GR_PLACES : GR_PLACES / draw->size * (slots * 2 / 3));
     draw->step = SLOTS;
     draw->slots = GR_MIN(slots, draw->size);
     section.stop = draw->slots - 1;
@@ -188,6 +191,25 @@ static bool take_window(struct gr_redis *session, struct gr_redis_command *cmd, 
 
 // ---- SPOP ------------------------------------------------------------------------------------
 
+static struct gr_redis_size_hint *hint_of(struct gr_redis *session, const struct gr_key *key)
+{
+    return &session->host.shared->size_hint[key->hash % GR_REDIS_SIZE_HINTS];
+}
+
+// redis_random-8.
+static void begin_with_hint(struct gr_redis *session, struct gr_redis_command *cmd)
+{
+    struct gr_redis_size_hint *hint = hint_of(session, &cmd->key[0]);
+    struct draw *draw = draw_of(cmd);
+    if (hint->key_hash != cmd->key[0].hash || hint->uses == 0)
+        return;
+    hint->uses--;
+    draw->size = hint->size;
+    draw->wanted = 1;
+    struct gr_section section = next_window(session, draw);
+    cmd->ask.scope.section = gr_section_copy(&cmd->arena, &section);
+}
+
 GR_REDIS_PREPARE(spop)
 {
     struct draw *draw = draw_of(cmd);
@@ -196,7 +218,10 @@ GR_REDIS_PREPARE(spop)
     } else if (gr_redis_read_count(cmd, 2, &draw->count)) {
         struct gr_section section = random_range(session, draw->count != 0); // redis_random-6
         cmd->ask.limit = (uint32_t)GR_MIN(draw->count, (int64_t)GR_BATCH_ELEMENTS);
-        cmd->has_batches = gr_redis_ask_section(cmd, &section) && draw->count > 1; // redis_random-4
+        bool is_valid = gr_redis_ask_section(cmd, &section);
+        cmd->has_batches = is_valid && draw->count > 1; // redis_random-4
+        if (is_valid && draw->count == 1)
+            begin_with_hint(session, cmd);
     }
 }
 
@@ -265,6 +290,8 @@ GR_REDIS_TAKE(spop)
     } else { // It is only an estimate, because the key is not locked.
         draw->size = result->value.count;
         draw->wanted = 1;
+        *hint_of(session, &cmd->key[0]) = (struct gr_redis_size_hint){
+            cmd->key[0].hash, draw->size, GR_MIN(draw->size / HINT_PARTS, (uint32_t)HINT_USES_MAX)};
         set_pops(&cmd->ask, true);
         ask_again(cmd, next_window(session, draw));
     }

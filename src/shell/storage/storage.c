@@ -12,8 +12,8 @@
 //       nothing more.
 //   storage-3  Keys with a lost write are muted: reading them fails with GR_ERR_IO. Scans still
 //       return results, because their causal context comes from rows of their own snapshot.
-//   storage-4  The element rows of a collection are read as of one point in time: on the event loop while
-//       no write to the key is pending, and otherwise from a snapshot.
+//   storage-4  The element rows of a collection are read as of one point in time: on the event loop
+//       (collections-1), or from a snapshot that has all writes to the key.
 //   storage-5  A try from memory that fails is wasted. While more than two in three fail, most reads go
 //       directly to a reader thread.
 //
@@ -37,8 +37,6 @@
 #include "wire/disk/disk.h"
 
 enum {
-    LOOP_NAMES_MAX = 64,   // more elements than these are not read on the loop
-    DISCARDED_ROWS = 5000, // of an unreadable key, in one batch
     SPARE_JOBS_MAX = 1024,
     FAILED_TRIES_MAX = 32,
     SAMPLED_READS = 8, // one of these is tried from memory in any case
@@ -47,21 +45,14 @@ enum {
 
 struct job {
     struct gr_list_node link;
-    struct gr_arena arena;
     uint64_t ticket;
     bool is_scan, is_empty; // an empty scan is answered on the loop
-    bool engine_corrupt;    // the engine said so, not the sum of a row
     enum gr_err status;
-    // A read.
-    bool bare;
-    struct gr_key key;
-    struct gr_scope scope;
+    struct gr_key_read read; // A scan uses only its arena.
     struct gr_bytes row_key;
     struct gr_store_value value;
     bool has_value;
-    struct gr_record record;
-    uint64_t tombstones; // among the key's element rows
-    struct gr_bytes remains;
+    bool needs_rows; // The key has element rows, or may have.
     // A scan.
     struct gr_scan_page page;
     struct gr_store_snapshot *snapshot;
@@ -75,6 +66,7 @@ struct gr_storage {
     uint32_t timer_ms; // its period, or 0
 
     struct gr_writes *writes;
+    struct gr_collections_cache collections;
 
     struct gr_list waiting, ready, spare;
     bool needs_apply; // a waiting job cannot start before the pending writes are applied
@@ -100,11 +92,11 @@ static struct job *job_new(struct gr_storage *storage, uint64_t ticket)
     struct gr_arena arena = {0};
     if (link != NULL) {
         job = GR_CONTAINER(link, struct job, link);
-        arena = job->arena;
+        arena = job->read.arena;
     } else {
         job = gr_hook_memory(NULL, sizeof(*job));
     }
-    *job = (struct job){.arena = arena, .ticket = ticket};
+    *job = (struct job){.read.arena = arena, .ticket = ticket};
     return job;
 }
 
@@ -117,120 +109,43 @@ static void job_end(struct gr_storage *storage, struct job *job)
     job->has_value = false;
     job->snapshot = NULL;
     if (storage->spare.count < SPARE_JOBS_MAX) {
-        gr_arena_clear(&job->arena);
+        gr_arena_clear(&job->read.arena);
         gr_list_append(&storage->spare, &job->link);
         return;
     }
-    gr_arena_deinit(&job->arena);
+    gr_arena_deinit(&job->read.arena);
     gr_hook_memory(job, 0);
 }
 
-// Rows for a job: of a snapshot, or without one those that memory has.
-struct source {
-    struct gr_store *store;
-    struct job *job;
-    struct gr_store_snapshot *snapshot;
-    struct gr_store_scan *scan;
-};
-
-static enum gr_err source_get(
-    void *host, struct gr_bytes row_key, struct gr_arena *arena, struct gr_bytes *ret_value)
-{
-    struct source *from = host;
-    struct gr_store_value value;
-    if (from->snapshot == NULL && from->job->has_value &&
-        gr_bytes_equal(row_key, from->job->row_key)) {
-        *ret_value = from->job->value.bytes;
-        return GR_OK;
-    }
-    enum gr_err err = from->snapshot == NULL
-                          ? gr_store_get(from->store, row_key, GR_STORE_READ_CACHED, &value)
-                          : gr_store_snapshot_get(from->store, from->snapshot, row_key, &value);
-    from->job->engine_corrupt |= err == GR_ERR_CORRUPT;
-    if (err != GR_OK)
-        return err;
-    *ret_value = gr_arena_copy(arena, value.bytes);
-    gr_store_value_done(from->store, &value);
-    return GR_OK;
-}
-
-static void end_scan(struct source *from)
-{
-    if (from->scan == NULL)
-        return;
-    from->job->tombstones += gr_store_scan_skipped(from->scan);
-    gr_store_scan_close(from->scan);
-    from->scan = NULL;
-}
-
-static enum gr_err source_seek(void *host, const struct gr_disk_range *range, bool reverse)
-{
-    struct source *from = host;
-    if (from->snapshot == NULL)
-        return GR_ERR_WOULD_BLOCK;
-    end_scan(from);
-    from->scan =
-        gr_scope_selects(&from->job->scope) || reverse
-            ? gr_store_range_open(from->store, from->snapshot, range->from, range->to, reverse)
-            : gr_store_scan_open(from->store, from->snapshot, range->from, range->to);
-    return GR_OK;
-}
-
-static enum gr_err source_next(void *host, struct gr_bytes *ret_key, struct gr_bytes *ret_value)
-{
-    struct source *from = host;
-    enum gr_err err = gr_store_scan_next(from->scan, ret_key, ret_value);
-    from->job->engine_corrupt |= err == GR_ERR_CORRUPT;
-    return err;
-}
-
-static bool looks_for_remains(const struct job *job)
-{
-    return job->scope.flags & GR_SCOPE_REMAINS;
-}
-
-// storage-4. The key has element rows, or may have.
-static enum gr_err read_folder(struct gr_store *store, struct job *job, enum gr_store_read mode)
-{
-    struct source from = {.store = store, .job = job};
-    if (mode == GR_STORE_READ_ANY)
-        from.snapshot = gr_store_snapshot_open(store);
-    else if (job->scope.count > LOOP_NAMES_MAX || looks_for_remains(job))
-        return GR_ERR_WOULD_BLOCK;
-    struct gr_disk_source source = {source_get, source_seek, source_next, &from};
-    enum gr_err err =
-        gr_disk_read(&source, &job->key, &job->scope, job->bare, &job->arena, &job->record);
-    if (from.snapshot == NULL)
-        return err == GR_ERR_CORRUPT && !job->engine_corrupt ? GR_ERR_WOULD_BLOCK : err;
-    if (err == GR_ERR_CORRUPT || looks_for_remains(job))
-        job->remains = gr_disk_remains(&source, &job->key, DISCARDED_ROWS, &job->arena);
-    end_scan(&from);
-    gr_store_snapshot_close(store, from.snapshot);
-    return err;
-}
-
 // GR_ERR_WOULD_BLOCK only in cached mode.
-static enum gr_err job_read(struct gr_store *store, struct job *job, enum gr_store_read mode)
+static enum gr_err read_own_row(struct gr_store *store, struct job *job, enum gr_store_read mode)
 {
-    if (job->has_value || looks_for_remains(job)) // the loop has come so far
-        return read_folder(store, job, mode);
+    struct gr_key_read *read = &job->read;
     enum gr_err err = gr_store_get(store, job->row_key, mode, &job->value);
-    job->engine_corrupt = err == GR_ERR_CORRUPT;
+    read->engine_corrupt = err == GR_ERR_CORRUPT;
     if (err != GR_OK)
         return err;
     job->has_value = true;
-    err = gr_disk_read_record(job->row_key, job->value.bytes, job->bare, &job->arena, &job->record);
+    err = gr_disk_read_record(
+        job->row_key, job->value.bytes, read->bare, &read->arena, &read->record);
     // A row of a later format is as unreadable as a damaged one; neither is "not found".
-    return err != GR_OK || gr_record_is_part(&job->record) ? read_folder(store, job, mode) : GR_OK;
+    job->needs_rows = err != GR_OK || gr_record_is_part(&read->record);
+    return err;
+}
+
+static enum gr_err read_disk(struct gr_store *store, struct job *job)
+{
+    enum gr_err err = job->needs_rows ? GR_OK : read_own_row(store, job, GR_STORE_READ_ANY);
+    return job->needs_rows ? gr_collections_read_disk(store, &job->read) : err;
 }
 
 static void job_run(struct gr_storage *storage, struct job *job)
 {
     if (job->is_scan)
         job->status = gr_scan_run(
-            storage->store, job->snapshot, storage->partitions, &job->arena, &job->page);
+            storage->store, job->snapshot, storage->partitions, &job->read.arena, &job->page);
     else
-        job->status = job_read(storage->store, job, GR_STORE_READ_ANY);
+        job->status = read_disk(storage->store, job);
 }
 
 // ---- the crews -------------------------------------------------------------------------------
@@ -296,9 +211,10 @@ enum gr_err gr_storage_open(const struct gr_storage_config *config, struct gr_st
     storage->store = store;
     storage->partitions = config->partitions;
     storage->reclaim = config->reclaim;
+    storage->collections.bytes_max = config->row_cache_bytes;
     storage->wakeup = wakeup;
     gr_assert(uv_timer_init(config->loop, &storage->timer) == 0);
-    storage->writes = gr_writes_new(store, wakeup, config->sync_interval);
+    storage->writes = gr_writes_new(store, &storage->collections, wakeup, config->sync_interval);
     gr_assert(uv_mutex_init(&storage->finished_lock) == 0);
     storage->timer.data = storage;
     storage->readers = gr_crew_new(GR_CREW_THREADS_MAX, run_on_thread, storage);
@@ -310,6 +226,13 @@ enum gr_err gr_storage_open(const struct gr_storage_config *config, struct gr_st
 void gr_storage_set_interval(struct gr_storage *storage, struct gr_span interval)
 {
     gr_writes_set_interval(storage->writes, interval);
+}
+
+size_t gr_storage_limit_rows(struct gr_storage *storage, size_t bytes_max)
+{
+    storage->collections.bytes_max = bytes_max;
+    gr_row_cache_trim(&storage->collections.rows, bytes_max);
+    return storage->collections.rows.bytes;
 }
 
 struct gr_store *gr_storage_store(struct gr_storage *storage)
@@ -343,6 +266,7 @@ void gr_storage_close(struct gr_storage *storage)
     gr_crew_free(storage->readers);
     gr_crew_free(storage->scanner);
     gr_writes_free(storage->writes);
+    gr_row_cache_deinit(&storage->collections.rows);
     if (storage->delivered != NULL)
         job_end(storage, storage->delivered);
     end_all(storage, &storage->waiting);
@@ -350,7 +274,7 @@ void gr_storage_close(struct gr_storage *storage)
     end_all(storage, &storage->finished);
     for (struct gr_list_node *link; (link = gr_list_take(&storage->spare)) != NULL;) {
         struct job *job = GR_CONTAINER(link, struct job, link);
-        gr_arena_deinit(&job->arena);
+        gr_arena_deinit(&job->read.arena);
         gr_hook_memory(job, 0);
     }
     gr_store_close(storage->store);
@@ -377,10 +301,11 @@ void gr_storage_read(struct gr_storage *storage, uint64_t ticket, const struct g
     const struct gr_scope *scope, bool bare)
 {
     struct job *job = job_new(storage, ticket);
-    job->bare = bare;
-    job->key = gr_key_copy(&job->arena, key);
-    job->scope = gr_scope_copy(&job->arena, scope);
-    job->row_key = gr_disk_record_key(&job->arena, key);
+    job->read.bare = bare;
+    job->read.key = gr_key_copy(&job->read.arena, key);
+    job->read.scope = gr_scope_copy(&job->read.arena, scope);
+    job->row_key = gr_disk_record_key(&job->read.arena, key);
+    job->needs_rows = scope->flags & GR_SCOPE_REMAINS;
     gr_list_append(&storage->waiting, &job->link);
 }
 
@@ -405,14 +330,14 @@ void gr_storage_scan(struct gr_storage *storage, const struct gr_effect *effect)
         .owner = effect->owner,
     };
     if (effect->scan == GR_SCAN_GARBAGE)
-        job->page.after = gr_arena_copy(&job->arena, *effect->after);
+        job->page.after = gr_arena_copy(&job->read.arena, *effect->after);
     if (effect->scan == GR_SCAN_RECORDS && effect->listing != NULL) {
-        struct gr_listing *listing = gr_arena_new(&job->arena, struct gr_listing);
-        *listing = gr_listing_copy(&job->arena, effect->listing);
+        struct gr_listing *listing = gr_arena_new(&job->read.arena, struct gr_listing);
+        *listing = gr_listing_copy(&job->read.arena, effect->listing);
         job->page.listing = listing;
     }
     if (effect->key.key.size > 0)
-        job->page.key = gr_key_copy(&job->arena, &effect->key);
+        job->page.key = gr_key_copy(&job->read.arena, &effect->key);
     gr_list_append(&storage->waiting, &job->link);
 }
 
@@ -452,7 +377,7 @@ static void deliver(struct gr_storage *storage, struct job *job, struct gr_event
 {
     storage->delivered = job;
     // The store is to be replaced: nothing more goes into it. The answer is what it is.
-    if (job->engine_corrupt || (job->is_scan && job->page.engine_corrupt))
+    if (job->read.engine_corrupt || (job->is_scan && job->page.engine_corrupt))
         gr_writes_fail(storage->writes, GR_ERR_CORRUPT, job->is_scan ? "a scan" : "a read");
     ret_event->ticket = job->ticket;
     ret_event->status = job->status;
@@ -473,13 +398,14 @@ static void deliver(struct gr_storage *storage, struct job *job, struct gr_event
         return;
     }
     ret_event->type = GR_EVENT_READ_DONE;
-    if (job->tombstones > 0 && storage->reclaim != NULL)
-        gr_reclaim_skipped(storage->reclaim, &job->key, job->tombstones);
-    if (gr_writes_mute(storage->writes, job->key.slot)) // storage-3
+    gr_collections_learn(&storage->collections, &job->read);
+    if (job->read.tombstones > 0 && storage->reclaim != NULL)
+        gr_reclaim_skipped(storage->reclaim, &job->read.key, job->read.tombstones);
+    if (gr_writes_mute(storage->writes, job->read.key.slot)) // storage-3
         ret_event->status = GR_ERR_IO;
-    ret_event->remains = job->remains;
+    ret_event->remains = job->read.remains;
     if (ret_event->status == GR_OK)
-        ret_event->record = job->record;
+        ret_event->record = job->read.record;
 }
 
 static struct job *next_finished(struct gr_storage *storage)
@@ -497,17 +423,6 @@ static struct job *next_finished(struct gr_storage *storage)
     return GR_CONTAINER(link, struct job, link);
 }
 
-// storage-1.
-static enum gr_err read_waiting(const struct gr_storage *storage, struct job *job)
-{
-    struct gr_bytes value = {0};
-    enum gr_err err = gr_writes_find(storage->writes, job->key.slot, job->row_key, &value);
-    if (err != GR_OK)
-        return err;
-    value = gr_arena_copy(&job->arena, value);
-    return gr_disk_read_record(job->row_key, value, job->bare, &job->arena, &job->record);
-}
-
 // storage-4. False if they are still pending.
 static bool apply_writes_to(struct gr_storage *storage, uint16_t slot)
 {
@@ -519,17 +434,64 @@ static bool apply_writes_to(struct gr_storage *storage, uint16_t slot)
 }
 
 // storage-5.
-static enum gr_err try_from_memory(struct gr_storage *storage, struct job *job)
+static enum gr_err try_own_row(struct gr_storage *storage, struct job *job)
 {
     if (storage->failed_tries > FAILED_TRIES_MAX / 2 &&
         storage->stats.reads_waited % SAMPLED_READS != 0)
         return GR_ERR_WOULD_BLOCK;
-    enum gr_err err = job_read(storage->store, job, GR_STORE_READ_CACHED);
-    if (err == GR_ERR_WOULD_BLOCK && !job->has_value)
+    enum gr_err err = read_own_row(storage->store, job, GR_STORE_READ_CACHED);
+    if (err == GR_ERR_WOULD_BLOCK)
         storage->failed_tries += storage->failed_tries < FAILED_TRIES_MAX;
     else
         storage->failed_tries -= GR_MIN(storage->failed_tries, 2U);
     return err;
+}
+
+// storage-1. GR_ERR_WOULD_BLOCK: no pending batch has the row.
+static enum gr_err find_pending(const struct gr_storage *storage, struct gr_key_read *read,
+    struct gr_bytes key, struct gr_bytes *ret_value)
+{
+    enum gr_err err = gr_writes_find(storage->writes, read->key.slot, key, ret_value);
+    if (err == GR_OK)
+        *ret_value = gr_arena_copy(&read->arena, *ret_value);
+    return err;
+}
+
+static enum gr_err look_up_row(
+    void *host, struct gr_key_read *read, struct gr_bytes key, struct gr_bytes *ret_value)
+{
+    struct gr_storage *storage = host;
+    struct gr_store_value value;
+    enum gr_err err = find_pending(storage, read, key, ret_value);
+    if (err != GR_ERR_WOULD_BLOCK)
+        return err;
+    err = gr_store_get(storage->store, key, GR_STORE_READ_CACHED, &value);
+    read->engine_corrupt |= err == GR_ERR_CORRUPT;
+    if (err != GR_OK)
+        return err;
+    *ret_value = gr_arena_copy(&read->arena, value.bytes);
+    gr_store_value_done(storage->store, &value);
+    return GR_OK;
+}
+
+static enum gr_err read_memory(struct gr_storage *storage, struct job *job)
+{
+    struct gr_key_read *read = &job->read;
+    struct gr_bytes value = {};
+    job->needs_rows |= gr_collections_has(&storage->collections, read, job->row_key);
+    enum gr_err err = job->needs_rows ? GR_OK : find_pending(storage, read, job->row_key, &value);
+    if (err == GR_ERR_WOULD_BLOCK) {
+        err = try_own_row(storage, job);
+    } else if (err == GR_OK && !job->needs_rows) {
+        err = gr_disk_read_record(job->row_key, value, read->bare, &read->arena, &read->record);
+        job->needs_rows = err == GR_OK && gr_record_is_part(&read->record);
+    }
+    if (!job->needs_rows)
+        return err;
+    return gr_writes_has_clear(storage->writes)
+               ? GR_ERR_WOULD_BLOCK
+               : gr_collections_read_memory(
+                     &storage->collections, read, (struct gr_row_lookup){look_up_row, storage});
 }
 
 // The next read that memory can answer; those that it cannot are handed on.
@@ -539,21 +501,16 @@ static struct job *next_cached(struct gr_storage *storage)
         struct job *job = GR_CONTAINER(link, struct job, link);
         if (job->is_empty)
             return job;
-        job->status = read_waiting(storage, job);
-        bool needs_rows = job->status == GR_OK && gr_record_is_part(&job->record);
-        if (needs_rows || looks_for_remains(job)) {
-            if (!apply_writes_to(storage, job->key.slot)) {
-                gr_list_append(&storage->waiting, link);
-                continue;
-            }
-            job->status = GR_ERR_WOULD_BLOCK;
-        }
-        if (job->status == GR_ERR_WOULD_BLOCK)
-            job->status = try_from_memory(storage, job);
+        job->status = read_memory(storage, job);
         if (job->status != GR_ERR_WOULD_BLOCK) {
             storage->stats.reads_cached++;
             return job;
         }
+        if (job->needs_rows && !apply_writes_to(storage, job->read.key.slot)) {
+            gr_list_append(&storage->waiting, link);
+            continue;
+        }
+        gr_collections_prepare(&storage->collections, &job->read);
         storage->stats.reads_waited++;
         storage->out++;
         storage->has_queued_reads = true;

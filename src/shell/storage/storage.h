@@ -20,12 +20,15 @@
 
 struct gr_storage;
 
+enum { GR_ROW_CACHE_SHARE = 4 }; // of header_cache
+
 struct gr_storage_config {
     const struct gr_store_engine *engine;
     const char *dir; // of the engine's files; made when it is not there
     uint64_t cache_bytes, buffer_bytes, reserve_bytes; // see gr_store_options
     bool is_narrow, has_log;                           // likewise
     uint32_t table_files;                              // likewise
+    size_t row_cache_bytes;                            // for the rows of large collections
     uint32_t partitions;                               // of the ring
     // 0: every commit is synced at once, and APPLIED is not told. Else a sync begins when so much
     // time has passed since the last one, or when a write says that it does not wait.
@@ -44,6 +47,8 @@ void gr_storage_close(struct gr_storage *storage);
 // Another sync_interval, not 0, from now on; what waits for a sync goes by it too.
 void gr_storage_set_interval(struct gr_storage *storage, struct gr_span interval);
 // For gr_datadir_begin_run, before anything is written here.
+// Changes the limit of the row cache. Returns its size.
+size_t gr_storage_limit_rows(struct gr_storage *storage, size_t bytes_max);
 struct gr_store *gr_storage_store(struct gr_storage *storage);
 
 // Begins a run: `self` is the actor that the node writes as; its writes are numbered from 1.

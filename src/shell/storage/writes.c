@@ -65,12 +65,14 @@ struct load {
     uint64_t committed_ns; // uv_hrtime of its first commit; 0: none yet
     bool urgent, awaited;  // it has a write with `sync`; without
     bool throttled;        // by the engine, so it stays with the thread
+    bool has_clear;        // of a range, which `index` does not show
     struct gr_batch_index index;
     uint8_t slots[GR_SLOTS / 8]; // of their keys
 };
 
 struct gr_writes {
     struct gr_store *store;
+    struct gr_collections_cache *collections;
     struct gr_store_thread *thread;
     bool has_interval;
     struct gr_actor self;
@@ -104,12 +106,13 @@ static bool bit_of(const uint8_t *bits, uint32_t at)
 
 // ---- beginning and ending --------------------------------------------------------------------
 
-struct gr_writes *gr_writes_new(
-    struct gr_store *store, struct gr_wakeup *wakeup, struct gr_span interval)
+struct gr_writes *gr_writes_new(struct gr_store *store, struct gr_collections_cache *collections,
+    struct gr_wakeup *wakeup, struct gr_span interval)
 {
     struct gr_writes *writes = gr_hook_memory(NULL, sizeof(*writes));
     memset(writes, 0, sizeof(*writes));
     writes->store = store;
+    writes->collections = collections;
     writes->thread = gr_store_thread_start(store, wakeup, interval);
     writes->has_interval = interval.ns > 0;
     for (size_t i = 0; i < GR_COUNT(writes->load); i++)
@@ -151,27 +154,38 @@ void gr_writes_sign(struct gr_writes *writes, struct gr_actor self)
 
 static void batch_put(void *host, struct gr_bytes key, struct gr_bytes value)
 {
-    gr_store_batch_put(host, key, value);
+    struct gr_writes *writes = host;
+    gr_store_batch_put(writes->open->batch, key, value);
+    gr_collections_note_row(writes->collections, key, &value);
 }
 
-static struct gr_writer *batch_begin_string(void *batch, struct gr_bytes key)
+// The row cache has no strings.
+static struct gr_writer *batch_begin_string(void *host, struct gr_bytes key)
 {
-    return gr_store_batch_begin_parts(batch, key);
+    struct gr_writes *writes = host;
+    gr_row_cache_forget(&writes->collections->rows, key);
+    return gr_store_batch_begin_parts(writes->open->batch, key);
 }
 
-static void batch_end_string(void *batch, uint32_t at, uint32_t size, bool is_unchanged)
+static void batch_end_string(void *host, uint32_t at, uint32_t size, bool is_unchanged)
 {
-    gr_store_batch_end_parts(batch, (struct gr_store_body){at, size, is_unchanged});
+    struct gr_writes *writes = host;
+    gr_store_batch_end_parts(writes->open->batch, (struct gr_store_body){at, size, is_unchanged});
 }
 
-static void batch_clear(void *batch, struct gr_bytes from, struct gr_bytes to)
+static void batch_clear(void *host, struct gr_bytes from, struct gr_bytes to)
 {
-    gr_store_batch_delete_range(batch, from, to);
+    struct gr_writes *writes = host;
+    gr_store_batch_delete_range(writes->open->batch, from, to);
+    gr_collections_note_clear(writes->collections);
+    writes->open->has_clear = true;
 }
 
 static void batch_remove(void *host, struct gr_bytes key)
 {
-    gr_store_batch_delete(host, key);
+    struct gr_writes *writes = host;
+    gr_store_batch_delete(writes->open->batch, key);
+    gr_collections_note_row(writes->collections, key, NULL);
 }
 
 static void add_slot(struct load *load, uint16_t slot)
@@ -194,9 +208,11 @@ void gr_writes_add(struct gr_writes *writes, const struct gr_store_write *write)
     gr_assert(write->number == writes->last + 1);
     withdraw(writes);
     struct load *load = writes->open;
-    struct gr_disk_sink sink = {batch_put, batch_remove, load->batch, &writes->scratch, batch_clear,
+    struct gr_disk_sink sink = {batch_put, batch_remove, writes, &writes->scratch, batch_clear,
         batch_begin_string, batch_end_string};
+    gr_collections_begin_write(writes->collections, write);
     gr_disk_write(write, writes->self, &sink);
+    gr_collections_end_write(writes->collections);
     writes->last = load->last = write->number;
     load->urgent |= write->sync;
     load->awaited |= !write->sync;
@@ -375,16 +391,18 @@ static enum gr_err find_in(
 
 bool gr_writes_pending_in(const struct gr_writes *writes, uint16_t slot)
 {
-    if (writes->handed == NULL)
-        return writes->open->committed_ns != 0 && bit_of(writes->open->slots, slot);
-    return bit_of(writes->handed->slots, slot) || bit_of(writes->open->slots, slot);
+    return bit_of(writes->open->slots, slot) ||
+           (writes->handed != NULL && bit_of(writes->handed->slots, slot));
+}
+
+bool gr_writes_has_clear(const struct gr_writes *writes)
+{
+    return writes->open->has_clear || (writes->handed != NULL && writes->handed->has_clear);
 }
 
 enum gr_err gr_writes_find(
     struct gr_writes *writes, uint16_t slot, struct gr_bytes row_key, struct gr_bytes *ret_value)
 {
-    if (!gr_writes_pending_in(writes, slot))
-        return GR_ERR_WOULD_BLOCK;
     enum gr_err err = find_in(writes->open, slot, row_key, ret_value);
     return err != GR_ERR_WOULD_BLOCK ? err : find_in(writes->handed, slot, row_key, ret_value);
 }

@@ -6,14 +6,14 @@
 
 #include "core/node.h"
 #include "shell/os/wakeup.h"
-#include "store/store.h"
+#include "shell/storage/collections.h"
 
 struct gr_writes;
 
-// `wakeup` is sent when there is news from the thread; both outlive the writes. An interval of 0:
+// `wakeup` is sent when there is news from the thread; all three outlive the writes. An interval of 0:
 // every commit is synced at once, and APPLIED is not told.
-struct gr_writes *gr_writes_new(
-    struct gr_store *store, struct gr_wakeup *wakeup, struct gr_span interval);
+struct gr_writes *gr_writes_new(struct gr_store *store, struct gr_collections_cache *collections,
+    struct gr_wakeup *wakeup, struct gr_span interval);
 // Waits for what the thread is doing. What was not applied is lost.
 void gr_writes_free(struct gr_writes *writes);
 void gr_writes_set_interval(struct gr_writes *writes, struct gr_span interval);
@@ -30,8 +30,10 @@ void gr_writes_commit(struct gr_writes *writes, bool needed);
 bool gr_writes_all_applied(const struct gr_writes *writes, uint64_t *ret_number);
 // A batch is pending or the engine is slow: commit again within 50 ms.
 bool gr_writes_waiting(const struct gr_writes *writes);
-// False if all committed writes to keys of this slot are applied.
+// False if all writes to keys of this slot are applied.
 bool gr_writes_pending_in(const struct gr_writes *writes, uint16_t slot);
+// A pending batch deletes a range, which gr_writes_find does not know of.
+bool gr_writes_has_clear(const struct gr_writes *writes);
 // What a batch that waits holds of a row: GR_OK and its value until the next call;
 // GR_ERR_NOT_FOUND: the row is removed; GR_ERR_WOULD_BLOCK: nothing, so the store knows.
 enum gr_err gr_writes_find(

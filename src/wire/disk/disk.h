@@ -182,6 +182,18 @@ struct gr_bytes gr_disk_element_key(struct gr_arena *arena, const struct gr_key 
 struct gr_bytes gr_disk_index_key(struct gr_arena *arena, const struct gr_key *key,
     uint64_t generation, const struct gr_element *element);
 
+// The row's key is of the kind GR_DISK_RECORD. Returns false for a key's own row.
+static inline bool gr_disk_is_element_key(struct gr_bytes row_key)
+{
+    return row_key.data[1 + 2 + 8] == 0; // no bucket has this length
+}
+// The rows of a collection in that generation. `from` is the key of its marker.
+struct gr_disk_range gr_disk_range_generation(
+    struct gr_arena *arena, const struct gr_key *key, uint64_t generation);
+// The two parts of the record's index that are beyond its bounds. False: it has no index.
+bool gr_disk_index_margins(struct gr_arena *arena, const struct gr_key *key,
+    const struct gr_record *record, struct gr_disk_range ret[2]);
+
 // The rows of one moment of a store. Each gives GR_OK, GR_ERR_NOT_FOUND, or why it cannot.
 struct gr_disk_source {
     // The value of a row, in `arena`.

@@ -399,7 +399,7 @@ static enum gr_err read_names(const struct gr_disk_source *source, const struct 
 {
     struct gr_arena spare = {0};
     size_t bytes = 0;
-    enum gr_err err = gr_disk_heap_get(heap, source, arena, GR_TYPE_END, gr_bytes(NULL, 0));
+    enum gr_err err = GR_OK;
     for (uint32_t i = 0; i < scope->count && err == GR_OK; i++) {
         uint32_t count = heap->count;
         err = bytes > GR_BATCH_BYTES
@@ -417,7 +417,12 @@ static enum gr_err read_part(const struct gr_disk_source *source, const struct g
 {
     const struct gr_window *window = NULL;
     bool is_capped = (scope->flags & GR_SCOPE_CAPPED) && gr_record_is_paged(record);
-    enum gr_err err = read_names(source, scope, is_capped, arena, heap);
+    const struct gr_census *all = &record->folder->rest;
+    enum gr_err err =
+        all->rows > gr_census_live(all) // Otherwise no row is left for an expiry time.
+            ? gr_disk_heap_get(heap, source, arena, GR_TYPE_END, gr_bytes(NULL, 0))
+            : GR_OK;
+    err = err != GR_OK ? err : read_names(source, scope, is_capped, arena, heap);
     if (err == GR_OK && scope->section != NULL && !(scope->flags & GR_SCOPE_SUMMARY))
         err = gr_disk_read_section(source, scope, &record->folder->rest, arena, heap, &window);
     if (err == GR_OK)

@@ -81,9 +81,6 @@ struct gr_disk_heap {
 
 struct gr_bytes gr_disk_row_key(struct gr_arena *arena, const struct gr_key *key,
     uint64_t generation, enum gr_disk_rows rows, enum gr_type type, struct gr_position at);
-// The rows of a paged key in that generation. `from` is the key of its marker.
-struct gr_disk_range gr_disk_range_generation(
-    struct gr_arena *arena, const struct gr_key *key, uint64_t generation);
 // All element rows and index rows of the key.
 struct gr_disk_range gr_disk_range_elements(struct gr_arena *arena, const struct gr_key *key);
 // False: row->row_key is not that of an element row or an index row.

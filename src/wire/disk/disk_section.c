@@ -31,23 +31,42 @@ struct reading {
     uint64_t bytes, visited;
     struct gr_window window;
     const struct gr_jump *jump; // still ahead, or NULL
+    // Of all rows of the current scan.
+    enum gr_disk_rows rows;
+    enum gr_type type;
+    size_t shared_bytes; // with which their keys begin
 };
 
-static enum gr_err seek(const struct reading *in, enum gr_disk_rows rows, enum gr_type type,
+static enum gr_err seek(struct reading *in, enum gr_disk_rows rows, enum gr_type type,
     struct gr_position from, struct gr_position to, bool reverse)
 {
     const struct gr_key *key = &in->heap->key;
     struct gr_disk_range range = {
         gr_disk_row_key(in->arena, key, in->heap->generation, rows, type, from),
         gr_disk_row_key(in->arena, key, in->heap->generation, rows, type, to)};
+    in->rows = rows;
+    in->type = type;
+    in->shared_bytes = range.from.size - sizeof from.rank - from.name.size;
     return in->source->seek(in->source->host, &range, reverse);
 }
 
-// The row is borrowed until the next one is read.
+// The row is borrowed until the next one is read. Its key and generation are not set.
 static enum gr_err next(const struct reading *in, struct gr_disk_row *ret)
 {
     enum gr_err err = in->source->next(in->source->host, &ret->row_key, &ret->value);
-    return err != GR_OK || gr_disk_parse_row(ret) ? err : GR_ERR_CORRUPT;
+    if (err != GR_OK)
+        return err;
+    size_t name_at = in->shared_bytes + sizeof ret->at.rank;
+    if (ret->row_key.size < name_at || ret->row_key.size > name_at + GR_ELEMENT_NAME_BYTES_MAX)
+        return GR_ERR_CORRUPT;
+    memcpy(&ret->at.rank, ret->row_key.data + in->shared_bytes, sizeof ret->at.rank);
+    ret->at.rank = be64toh(ret->at.rank);
+    ret->at.name = gr_bytes(ret->row_key.data + name_at, ret->row_key.size - name_at);
+    ret->rows = in->rows;
+    ret->type = in->type;
+    return ret->rows != GR_DISK_BY_HASH || ret->at.rank == gr_place_of(ret->at.name)
+               ? GR_OK
+               : GR_ERR_CORRUPT;
 }
 
 static int by_bytes(const void *a, const void *b)
@@ -254,8 +273,8 @@ enum gr_err gr_disk_read_section(const struct gr_disk_source *source, const stru
 // ---- bounds and checks -----------------------------------------------------------------------
 
 // The rank of the first index row, in that direction, whose element is not in the record.
-static enum gr_err find_bound(const struct reading *in, const struct gr_record *part,
-    enum gr_type type, bool reverse, uint64_t *ret_rank)
+static enum gr_err find_bound(struct reading *in, const struct gr_record *part, enum gr_type type,
+    bool reverse, uint64_t *ret_rank)
 {
     const struct gr_census *rest = &part->folder->rest;
     struct gr_disk_row row;
@@ -292,6 +311,23 @@ enum gr_err gr_disk_tighten(const struct gr_disk_source *source, struct gr_arena
     rest->not_low = ~low;
     rest->high = high;
     return err;
+}
+
+bool gr_disk_index_margins(struct gr_arena *arena, const struct gr_key *key,
+    const struct gr_record *record, struct gr_disk_range ret[2])
+{
+    struct gr_census all = gr_folder_census(record);
+    enum gr_type type = all.count[GR_TYPE_LIST] > 0 ? GR_TYPE_LIST : GR_TYPE_ZSET;
+    if (all.count[type] == 0 || all.high == UINT64_MAX)
+        return false;
+    const uint64_t rank[] = {0, ~all.not_low, all.high + 1, UINT64_MAX};
+    struct gr_bytes bound[4];
+    for (int i = 0; i < 4; i++)
+        bound[i] = gr_disk_row_key(arena, key, record->folder->generation, GR_DISK_BY_RANK, type,
+            (struct gr_position){.rank = rank[i]});
+    ret[0] = (struct gr_disk_range){bound[0], bound[1]};
+    ret[1] = (struct gr_disk_range){bound[2], bound[3]};
+    return true;
 }
 
 enum gr_err gr_disk_check_index(const struct gr_disk_source *source, struct gr_arena *arena,

@@ -86,7 +86,8 @@ void gr_frame_write_piece(
     gr_field_write_record(out, write, false);
 }
 
-struct gr_record gr_frame_read_piece(struct gr_field_in *in, struct gr_message *m)
+struct gr_record gr_frame_read_piece(
+    struct gr_field_in *in, struct gr_message *m, enum gr_field_values values)
 {
     struct gr_reader ahead = in->reader;
     bool is_piece = gr_read_varint(&ahead) == PIECE;
@@ -95,7 +96,7 @@ struct gr_record gr_frame_read_piece(struct gr_field_in *in, struct gr_message *
         m->piece_first = (uint32_t)gr_field_read_varint(in, GR_FRAME_ITEMS_MAX);
         m->piece_total = (uint32_t)gr_field_read_varint(in, GR_FRAME_ITEMS_MAX);
     }
-    struct gr_record write = gr_field_read_record(in, GR_FIELD_VALUES_ALL);
+    struct gr_record write = gr_field_read_record(in, values);
     uint32_t count = gr_record_elements(&write);
     if (is_piece && (count == 0 || m->piece_first + count > m->piece_total))
         gr_reader_fail(&in->reader);
@@ -128,7 +129,7 @@ GR_FRAME_READ(delta)
     read_relay(in, delta);
     delta->dot = gr_field_read_dot(in);
     delta->record = delta->without_values ? gr_field_read_record(in, GR_FIELD_VALUES_ANY)
-                                          : gr_frame_read_piece(in, m);
+                                          : gr_frame_read_piece(in, m, GR_FIELD_VALUES_ALL);
     in->reader.bad |=
         delta->without_values && (delta->owed_to != 0 || delta->record.folder != NULL);
 }

@@ -29,12 +29,14 @@ enum {
     COUNTED = 1 << 4,
     BARE = 1 << 5,
     SHARES = 1 << 6, // likewise
+    IGNORES_STRING = 1 << 7,
     // RESULT
     EXISTED = 1 << 0,
     WRITTEN = 1 << 1,
     GRANTED = 1 << 2,
     DISK_FULL = 1 << 3,
     MORE = 1 << 4,
+    KEEPS_VALUE = 1 << 4, // with GRANTED
     DIFFER = 1 << 5,
     DEGRADED = 1 << 6,
     HAS_TIME = 1 << 7,
@@ -286,7 +288,8 @@ GR_FRAME_WRITE(command)
         gr_write_u8(w, bit(has_scope(request), HAS_SCOPE) | bit(command->has_lock, HAS_LOCK) |
                            bit(command->has_others, HAS_OTHERS) | bit(command->anyhow, ANYHOW) |
                            bit(command->counted, COUNTED) | bit(command->bare, BARE) |
-                           bit(command->shares, SHARES));
+                           bit(command->shares, SHARES) |
+                           bit(command->ignores_string, IGNORES_STRING));
         if (has_scope(request))
             gr_field_write_scope(out, &request->scope);
         write_replica(out, command->replica);
@@ -310,7 +313,8 @@ GR_FRAME_WRITE(command)
 static void read_lock(struct gr_field_in *in, struct gr_command *command)
 {
     command->age = gr_read_u64(&in->reader);
-    uint8_t flags = gr_field_read_u8(in, 2 * SHARES - 1);
+    uint8_t flags = gr_read_u8(&in->reader);
+    command->ignores_string = flags & IGNORES_STRING;
     command->shares = flags & SHARES;
     command->bare = flags & BARE;
     command->has_lock = flags & HAS_LOCK;
@@ -375,7 +379,8 @@ GR_FRAME_READ(command)
     if (command->kind == GR_COMMAND_COMMIT) {
         command->time_us = (int64_t)time;
         command->keeps_lock = gr_field_read_u8(in, 1);
-        command->draft = gr_frame_read_piece(in, m);
+        command->draft = gr_frame_read_piece(
+            in, m, command->linearizable ? GR_FIELD_VALUES_ALL : GR_FIELD_VALUES_ANY);
         return;
     }
     request->sent = time;
@@ -396,6 +401,7 @@ GR_FRAME_WRITE(result)
     gr_write_u8(w, bit(result->existed, EXISTED) | bit(result->written, WRITTEN) |
                        bit(result->disk_full, DISK_FULL) | bit(grant != NULL, GRANTED) |
                        bit(result->more != NULL, MORE) |
+                       bit(grant != NULL && grant->keeps_value, KEEPS_VALUE) |
                        bit(grant != NULL && result->replicas_differ, DIFFER) |
                        bit(result->degraded, DEGRADED) | bit(result->time_us != 0, HAS_TIME));
     if (result->time_us != 0)
@@ -430,7 +436,7 @@ GR_FRAME_WRITE(result)
         gr_field_write_section(out, result->more);
 }
 
-static const struct gr_lock_grant *read_grant(struct gr_field_in *in)
+static const struct gr_lock_grant *read_grant(struct gr_field_in *in, bool keeps_value)
 {
     struct gr_lock_grant *grant = gr_arena_new(in->arena, struct gr_lock_grant);
     grant->pen.actor.store = gr_read_u64(&in->reader);
@@ -443,7 +449,9 @@ static const struct gr_lock_grant *read_grant(struct gr_field_in *in)
     }
     in->parts = true;
     grant->state = gr_field_read_record(in, GR_FIELD_VALUES_ANY);
-    require(in, gr_record_has_needed_values(&grant->state));
+    grant->keeps_value = keeps_value;
+    require(in, keeps_value ? grant->state.count == 1 && grant->state.folder == NULL
+                            : gr_record_has_needed_values(&grant->state));
     return grant;
 }
 
@@ -463,8 +471,8 @@ GR_FRAME_READ(result)
     result->written = flags & WRITTEN;
     result->disk_full = flags & DISK_FULL;
     if (flags & GRANTED) {
-        require(in, result->err == GR_OK && !(flags & MORE));
-        result->grant = read_grant(in);
+        require(in, result->err == GR_OK);
+        result->grant = read_grant(in, flags & KEEPS_VALUE);
         return;
     }
     uint8_t *const counts[] = {&result->acks, &result->needed, &result->quorum, &result->reached,

@@ -30,6 +30,7 @@ struct gr_floors gr_frame_read_floors(struct gr_field_in *in);
 // The write of a DELTA or a commit, or the piece of it that the message has.
 void gr_frame_write_piece(
     struct gr_field_out *out, const struct gr_message *m, const struct gr_record *write);
-struct gr_record gr_frame_read_piece(struct gr_field_in *in, struct gr_message *m);
+struct gr_record gr_frame_read_piece(
+    struct gr_field_in *in, struct gr_message *m, enum gr_field_values values);
 
 #endif

@@ -7,6 +7,9 @@ enum {
     ENTRY_BYTES_MIN = 7, // bucket, key: a length and a byte each; no siblings, no context
     // Precedes the filter of a SCAN, and the skipped keys of a PAGE. No context begins with it.
     LISTING = (1 << 21) - 7,
+    SUMMARIZES = 1, // flags of a SCAN
+    HAS_SUM = 2,
+    SAME = GR_FRAME_ITEMS_MAX + 1, // in place of the skipped keys of a PAGE
 };
 
 static bool read_mark(struct gr_field_in *in)
@@ -28,7 +31,11 @@ GR_FRAME_WRITE(scan)
 {
     const struct gr_msg_scan *scan = &m->scan;
     gr_write_varint(out->writer, LISTING);
-    gr_write_u8(out->writer, scan->listing.summarizes);
+    gr_write_u8(out->writer, scan->listing.summarizes * SUMMARIZES | scan->has_sum * HAS_SUM);
+    if (scan->has_sum) {
+        gr_write_u64(out->writer, scan->sum.low);
+        gr_write_u64(out->writer, scan->sum.high);
+    }
     write_text(out, scan->listing.bucket);
     write_text(out, scan->listing.pattern);
     gr_write_varint(out->writer, scan->partition);
@@ -41,7 +48,13 @@ GR_FRAME_READ(scan)
     struct gr_msg_scan *scan = &m->scan;
     if (!read_mark(in))
         gr_reader_fail(&in->reader);
-    scan->listing.summarizes = gr_field_read_u8(in, 1);
+    uint8_t flags = gr_field_read_u8(in, SUMMARIZES | HAS_SUM);
+    scan->listing.summarizes = flags & SUMMARIZES;
+    scan->has_sum = flags & HAS_SUM;
+    if (scan->has_sum) {
+        scan->sum.low = gr_read_u64(&in->reader);
+        scan->sum.high = gr_read_u64(&in->reader);
+    }
     scan->listing.bucket =
         gr_read_bytes(&in->reader, gr_field_read_varint(in, GR_BUCKET_BYTES_MAX));
     scan->listing.pattern =
@@ -100,7 +113,7 @@ GR_FRAME_WRITE(page)
 {
     if (m->page.has_skipped) {
         gr_write_varint(out->writer, LISTING);
-        gr_write_varint(out->writer, m->page.skipped.keys);
+        gr_write_varint(out->writer, m->page.is_same ? SAME : m->page.skipped.keys);
         gr_write_varint(out->writer, m->page.skipped.unmatched);
     }
     write_keys(out, &m->page.keys);
@@ -111,7 +124,9 @@ GR_FRAME_READ(page)
     struct gr_msg_page *page = &m->page;
     page->has_skipped = read_mark(in);
     if (page->has_skipped) {
-        page->skipped.keys = (uint32_t)gr_field_read_varint(in, GR_FRAME_ITEMS_MAX);
+        uint32_t keys = (uint32_t)gr_field_read_varint(in, SAME);
+        page->is_same = keys == SAME;
+        page->skipped.keys = page->is_same ? 0 : keys;
         page->skipped.unmatched = (uint32_t)gr_field_read_varint(in, page->skipped.keys);
     }
     read_keys(in, page->has_skipped, &page->keys);
