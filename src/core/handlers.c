@@ -78,6 +78,17 @@ static void on_answer(struct gr_node *node, uint16_t peer, const struct gr_messa
         handlers->answer(node, call, peer, message);
 }
 
+// durability-6.
+static void on_ack(struct gr_node *node, uint16_t peer, const struct gr_message *message)
+{
+    on_answer(node, peer, message);
+    struct gr_message further = *message;
+    for (uint32_t i = 0; i < message->ack.further_count; i++) {
+        further.id = message->ack.further_list[i];
+        on_answer(node, peer, &further);
+    }
+}
+
 // The receiver is asked as an owner, or as a fallback node.
 static void on_delta(struct gr_node *node, uint16_t peer, const struct gr_message *message)
 {

@@ -289,10 +289,11 @@ struct gr_node {
     struct gr_instant hints_arrive_until; // compare-6
     struct gr_list late;                  // calls that have answered
     struct gr_cache cache;
-    struct gr_list unapplied; // keyops whose write is not known to be applied, in order
-    struct gr_list unsynced;  // likewise to be durable
-    uint32_t call_count;      // calls that have not answered
-    uint32_t tracked_count;   // of these, the ones that calls_max does not limit (call.c)
+    struct gr_list unapplied;     // keyops whose write is not known to be applied, in order
+    struct gr_list unsynced;      // likewise to be durable
+    struct gr_due_acks *due_acks; // NULL, except while a sync is handled (durability-6)
+    uint32_t call_count;          // calls that have not answered
+    uint32_t tracked_count;       // of these, the ones that calls_max does not limit (call.c)
     uint32_t keyop_count;
     size_t memory;
     uint32_t hedge_credit; // answers that no hedge has been paid with yet (peer-3)

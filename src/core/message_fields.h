@@ -29,9 +29,13 @@ struct gr_msg_delta {
     bool without_values; // it is a TTL update
 };
 
+enum { GR_ACK_CALLS_MAX = 256 };
+
 struct gr_msg_ack {
-    bool durable;            // An ACK that is not durable is followed by one that is.
-    struct gr_record report; // reset-5
+    bool durable;                 // An ACK that is not durable is followed by one that is.
+    struct gr_record report;      // reset-5
+    const uint64_t *further_list; // more calls that get the same ACK (durability-6)
+    uint32_t further_count;
 };
 
 struct gr_msg_drawn {

@@ -25,7 +25,7 @@
     /* Store this write. */                                                                        \
     X(DELTA, 3, delta, struct gr_msg_delta, KEY, on_delta, GR_SPOKEN_OLDEST)                       \
     /* The write was stored. */                                                                    \
-    X(ACK, 4, ack, struct gr_msg_ack, STATUS, on_answer, GR_SPOKEN_OLDEST)                         \
+    X(ACK, 4, ack, struct gr_msg_ack, STATUS, on_ack, GR_SPOKEN_OLDEST)                         \
     /* Asks for the state of a key. */                                                             \
     X(READ, 5, read, struct gr_msg_read, KEY, on_read, GR_SPOKEN_OLDEST)                           \
     /* The answer to a READ. */                                                                    \

@@ -189,6 +189,13 @@ static void add(
     gr_hook_memory((void *)change.value.data, 0);
 }
 
+static void prefetch_value(const struct row *row, size_t size)
+{
+    enum { LINE_BYTES = 64, BYTES_MAX = 512 };
+    for (size_t at = 0; row != NULL && at < GR_MIN(size, BYTES_MAX) + LINE_BYTES; at += LINE_BYTES)
+        __builtin_prefetch((const uint8_t *)row->latest + at, 1);
+}
+
 bool gr_write_buffer_add(struct gr_write_buffer *buffer, struct gr_bytes rows, uint64_t number)
 {
     struct gr_reader in = gr_reader_of(rows);
@@ -201,6 +208,10 @@ bool gr_write_buffer_add(struct gr_write_buffer *buffer, struct gr_bytes rows, u
         }
         for (uint32_t i = 0; i < count; i++)
             gr_map_fetch(&buffer->rows, hash[i], true);
+        for (uint32_t i = 0; i < count; i++)
+            gr_map_fetch_second(&buffer->rows, hash[i]);
+        for (uint32_t i = 0; i < count; i++)
+            prefetch_value(find(buffer, row[i].key, hash[i]), row[i].value.size);
         for (uint32_t i = 0; i < count; i++)
             add(buffer, row[i], hash[i], number);
     }

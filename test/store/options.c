@@ -1,16 +1,34 @@
 // Tests the options of the rocksdb engine that change while a store is open.
 #include <glob.h>
 #include <sched.h>
+#include <stdatomic.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/resource.h>
+#include <unistd.h>
 
 #include "store/rocks.h"
 #include "test/store/support.h"
 
 enum { CACHE_BYTES = 2 << 20, TABLES = 8, ROWS = 300, KEY_BYTES = 1000, VALUE_BYTES = 4096 };
 enum { LEVEL0_TABLES = 12 }; // start a compaction
+
+static atomic_bool holds_syncs, is_sync_held;
+
+// These replace the functions of the C library, for RocksDB too. No test here needs a real sync.
+__attribute__((visibility("default"))) int fsync(int fd)
+{
+    (void)fd;
+    for (; holds_syncs; sched_yield())
+        is_sync_held = true;
+    return 0;
+}
+
+__attribute__((visibility("default"))) int fdatasync(int fd)
+{
+    return fsync(fd);
+}
 
 // Long keys with a common prefix make a large index.
 static struct gr_bytes make_key(uint8_t *key, uint32_t number)
@@ -116,6 +134,62 @@ static void test_a_narrow_store_compacts_early(void **state)
     test_dir_remove();
 }
 
+// RocksDB excludes all its writers while it syncs the file with its options. This test would then hang.
+static void test_a_change_of_levels_blocks_no_write(void **state)
+{
+    (void)state;
+    test_dir_make();
+    struct gr_store *store = open_after_restarts(1);
+    holds_syncs = true;
+    gr_store_narrow(store, true);
+    while (!is_sync_held)
+        sched_yield();
+    uint64_t number;
+    struct gr_store_batch *batch = gr_store_batch_new();
+    gr_store_batch_put(batch, gr_bytes_text("key"), gr_bytes_text("value"));
+    assert_int_equal(gr_store_apply(store, batch, &number), GR_OK);
+    holds_syncs = false;
+    gr_store_batch_free(batch);
+    gr_store_close(store);
+    test_dir_remove();
+}
+
+// The number behind that name in RocksDB's latest options file.
+static double saved_option(const char *name)
+{
+    char pattern[600], line[1000];
+    glob_t files;
+    double value = -1;
+    (void)snprintf(pattern, sizeof pattern, "%s/OPTIONS-*[0-9]", test_dir("restarts"));
+    assert_int_equal(glob(pattern, 0, NULL, &files), 0);
+    FILE *file = fopen(files.gl_pathv[files.gl_pathc - 1], "r");
+    assert_non_null(file);
+    for (const char *at; fgets(line, sizeof line, file) != NULL;)
+        if ((at = strstr(line, name)) != NULL)
+            value = strtod(at + strlen(name), NULL);
+    assert_int_equal(fclose(file), 0);
+    globfree(&files);
+    return value;
+}
+
+// Another ratio would turn most of a large store into a compaction backlog, at which RocksDB stops writes by default.
+static void test_narrow_levels_cannot_stop_writes(void **state)
+{
+    (void)state;
+    test_dir_make();
+    struct gr_store *store = open_after_restarts(1);
+    double base = saved_option("max_bytes_for_level_base=");
+    gr_store_narrow(store, true);
+    while (gr_store_is_reclaiming(store))
+        sched_yield();
+    assert_true(saved_option("max_bytes_for_level_base=") < base);
+    assert_true(saved_option("max_bytes_for_level_multiplier=") == GR_ROCKS_LEVEL_RATIO);
+    assert_true(saved_option("soft_pending_compaction_bytes_limit=") == 0);
+    assert_true(saved_option("hard_pending_compaction_bytes_limit=") == 0);
+    gr_store_close(store);
+    test_dir_remove();
+}
+
 // Returns the number of threads with that name.
 static int check_priority(const char *name, int increment)
 {
@@ -156,6 +230,8 @@ int main(void)
     const struct CMUnitTest tests[] = {cmocka_unit_test(test_cache_grows_with_reads),
         cmocka_unit_test(test_restarts_cannot_accumulate_tables),
         cmocka_unit_test(test_a_narrow_store_compacts_early),
+        cmocka_unit_test(test_a_change_of_levels_blocks_no_write),
+        cmocka_unit_test(test_narrow_levels_cannot_stop_writes),
         cmocka_unit_test(test_priority_of_the_replay_is_not_inherited)};
     return cmocka_run_group_tests_name("options", tests, NULL, NULL);
 }

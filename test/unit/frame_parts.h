@@ -214,8 +214,10 @@ static inline void add_request(
         m->delta = some_delta(random, arena);
     if (m->type == GR_MSG_ACK) {
         struct gr_record report = some_record(random, arena, SOME_ALL);
+        static const uint64_t further[] = {UINT64_MAX, 1, 77};
         m->ack =
-            (struct gr_msg_ack){some_flag(random), report.count > 0 ? report : GR_RECORD_NOTHING};
+            (struct gr_msg_ack){some_flag(random), report.count > 0 ? report : GR_RECORD_NOTHING,
+                further, (uint32_t)(member % (GR_COUNT(further) + 1))};
     }
     if (m->type == GR_MSG_READ)
         m->read = (struct gr_msg_read){
@@ -273,7 +275,8 @@ static inline void add_page(struct gr_random *random, struct gr_arena *arena, st
     if (m->type == GR_MSG_SCAN) {
         struct gr_key key = some_key(random, arena);
         m->scan = (struct gr_msg_scan){partition, cursor, (uint32_t)some_u64(random),
-            {key.bucket, key.key, some_flag(random)}};
+            {key.bucket, key.key, some_flag(random)}, .has_sum = cursor % 2 == 0};
+        m->scan.sum = m->scan.has_sum ? (struct gr_sum){~cursor, cursor} : (struct gr_sum){};
     }
     if (m->type == GR_MSG_DUMP)
         m->dump = (struct gr_msg_dump){partition, cursor};
@@ -284,7 +287,8 @@ static inline void add_page(struct gr_random *random, struct gr_arena *arena, st
     m->page = (struct gr_msg_page){.keys = some_page(random, arena),
         .has_skipped = some_flag(random),
         .unverified = some_flag(random)};
-    if (m->page.has_skipped) {
+    m->page.is_same = m->page.has_skipped && cursor % 4 == 0;
+    if (m->page.has_skipped && !m->page.is_same) {
         m->page.skipped.keys = (uint32_t)gr_random_below(random, 80000);
         m->page.skipped.unmatched = (uint32_t)gr_random_below(random, m->page.skipped.keys + 1);
     }
@@ -408,6 +412,7 @@ static inline bool same_match(const struct gr_msg_match *a, const struct gr_msg_
 static inline bool same_scan(const struct gr_msg_scan *a, const struct gr_msg_scan *b)
 {
     return SAME(partition) && SAME(cursor) && SAME(limit) && SAME(listing.summarizes) &&
+           SAME(has_sum) && gr_sum_equal(a->sum, b->sum) &&
            gr_bytes_equal(a->listing.bucket, b->listing.bucket) &&
            gr_bytes_equal(a->listing.pattern, b->listing.pattern);
 }
@@ -503,7 +508,9 @@ static inline bool same_fields(const struct gr_message *a, const struct gr_messa
     case GR_MSG_DELTA:
         return SAME_BY(same_delta, delta);
     case GR_MSG_ACK:
-        return SAME(ack.durable) && SAME_BY(same_record, ack.report);
+        return SAME(ack.durable) && SAME_BY(same_record, ack.report) && SAME(ack.further_count) &&
+               (a->ack.further_count == 0 || memcmp(a->ack.further_list, b->ack.further_list,
+                                                 a->ack.further_count * sizeof(uint64_t)) == 0);
     case GR_MSG_DRAW:
         return SAME_BY(same_draw, draw);
     case GR_MSG_DRAWN:
@@ -525,7 +532,7 @@ static inline bool same_fields(const struct gr_message *a, const struct gr_messa
         return SAME_BY(same_scan, scan);
     case GR_MSG_PAGE:
         return SAME_BY(same_page, page.keys) && SAME(page.has_skipped) && SAME(page.skipped.keys) &&
-               SAME(page.skipped.unmatched) && SAME(page.unverified);
+               SAME(page.skipped.unmatched) && SAME(page.unverified) && SAME(page.is_same);
     case GR_MSG_DUMP:
         return SAME(dump.partition) && SAME(dump.cursor);
     case GR_MSG_DUMPED:

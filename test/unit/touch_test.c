@@ -80,7 +80,7 @@ static void describes_a_counter(void)
     trio_everywhere("EXISTS k none", "1");
 }
 
-// ---- in transactions (kept_value.c) ----
+// ---- in transactions (kept_value.c) ------------------------------------------------------------
 
 static const char LONG_VALUE[] = "a-value-that-no-message-of-a-ttl-update-may-carry";
 static int values_sent;

@@ -19,6 +19,7 @@ void gr_keyset_append(struct gr_keyset *set, struct gr_keyset_item *item, struct
 {
     if (data.size == 0)
         return;
+    gr_assert(data.size <= UINT32_MAX - item->data_size);
     item->data = gr_hook_memory(item->data, item->data_size + data.size);
     memcpy(item->data + item->data_size, data.data, data.size);
     item->data_size += (uint32_t)data.size;

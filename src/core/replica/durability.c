@@ -17,6 +17,7 @@
 //       does: who has not heard yet that this is the mode waits for its disk all the same.
 //   durability-5  A repair write does not wait for the disk, because the clock that claims its contents is
 //       written later. Its `stored` callback runs once, possibly before the submit returns.
+//   durability-6  The plain acknowledgements of one sync are one message to each peer, which lists the further calls.
 //
 // Source: Dynamo §6.1. Owns: an op from gr_keyop_wait to gr_keyop_end. Bounds: ops
 // that wait for the interval hold no values; calls_max of them ask for a sync
@@ -64,12 +65,51 @@ bool gr_keyop_wants_sync(const struct gr_node *node, const struct gr_keyop *op)
            node->unsynced.count >= node->config.calls_max;
 }
 
+// The acknowledgements that a sync has not sent yet.
+struct gr_due_acks {
+    uint64_t call[GR_ACK_CALLS_MAX];
+    uint16_t peer[GR_ACK_CALLS_MAX];
+    uint32_t count;
+};
+
+// durability-6.
+static void send_due_acks(struct gr_node *node, struct gr_due_acks *due)
+{
+    while (due->count > 0) {
+        uint64_t call[GR_ACK_CALLS_MAX];
+        uint16_t peer = due->peer[0];
+        uint32_t count = 0, left = 0;
+        for (uint32_t i = 0; i < due->count; i++) {
+            if (due->peer[i] == peer) {
+                call[count++] = due->call[i];
+            } else {
+                due->call[left] = due->call[i];
+                due->peer[left++] = due->peer[i];
+            }
+        }
+        due->count = left;
+        gr_assert(count > 0);
+        (void)gr_node_send(node, peer,
+            &(struct gr_message){.type = GR_MSG_ACK,
+                .id = call[0],
+                .ack = {.durable = true, .further_list = call + 1, .further_count = count - 1}});
+    }
+}
+
 void gr_keyop_tell_ack(
     struct gr_node *node, const struct gr_keyop *op, enum gr_err status, bool durable)
 {
     gr_assert(!durable || status == GR_OK);
     gr_assert(!durable || op->write_number <= node->synced || !GR_RULE(node, ACK_BEFORE_SYNC) ||
               !GR_RULE(node, EARLY_DURABLE)); // durability-1
+    struct gr_due_acks *due = node->due_acks;
+    if (due != NULL && durable && op->report == NULL) {
+        due->call[due->count] = op->peer_call;
+        due->peer[due->count++] = op->peer;
+        if (due->count == GR_ACK_CALLS_MAX)
+            send_due_acks(node, due);
+        return;
+    }
     struct gr_message message = {
         .type = GR_MSG_ACK, .id = op->peer_call, .status = status, .ack.durable = durable};
     if (op->report != NULL)
@@ -159,13 +199,18 @@ void gr_replica_on_synced(struct gr_node *node, uint64_t number)
     node->synced = GR_MAX(node->synced, number);
     gr_assert(node->synced <= node->applied);
     gr_holder_on_synced(node);
+    struct gr_due_acks due;
+    due.count = 0;
+    node->due_acks = node->config.spoken >= GR_SPOKEN_ACK_LIST ? &due : NULL;
     while (node->unsynced.first != NULL) {
         struct gr_keyop *op = GR_CONTAINER(node->unsynced.first, struct gr_keyop, link);
         if (op->write_number > number)
-            return;
+            break;
         gr_list_remove(&node->unsynced, &op->link);
         if (op->told)
             gr_probe(&node->probes, GR_PROBE_ACK_DURABLE_LATER);
         gr_keyop_end(node, op, GR_OK);
     }
+    node->due_acks = NULL;
+    send_due_acks(node, &due);
 }

@@ -680,6 +680,7 @@ static void await_self(const struct gr_node *node, struct gr_put *put)
 void gr_put_start(struct gr_node *node, const struct gr_asker *asker, const struct gr_key *key,
     const struct gr_write *write, struct gr_span timeout)
 {
+    gr_node_expect(node, key, true);
     struct gr_put *put = begin(node, asker, key, write, timeout);
     if (put == NULL)
         return;

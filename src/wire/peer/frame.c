@@ -218,19 +218,31 @@ static int64_t read_count(struct gr_field_in *in)
 
 // ---- messages with few fields ----------------------------------------------------------------
 
-enum { ACK_DURABLE = 1, ACK_REPORT = 2 };
+enum { ACK_DURABLE = 1, ACK_REPORT = 2, ACK_FURTHER = 4 };
 
 GR_FRAME_WRITE(ack)
 {
-    gr_write_u8(out->writer, m->ack.durable | (m->ack.report.count > 0 ? ACK_REPORT : 0));
+    gr_write_u8(out->writer, m->ack.durable | (m->ack.report.count > 0 ? ACK_REPORT : 0) |
+                                 (m->ack.further_count > 0 ? ACK_FURTHER : 0));
+    if (m->ack.further_count > 0)
+        gr_write_u8(out->writer, (uint8_t)(m->ack.further_count - 1));
+    for (uint32_t i = 0; i < m->ack.further_count; i++)
+        gr_write_u64(out->writer, m->ack.further_list[i]);
     if (m->ack.report.count > 0)
         gr_field_write_record(out, &m->ack.report, false);
 }
 
 GR_FRAME_READ(ack)
 {
-    uint8_t flags = gr_field_read_u8(in, ACK_DURABLE | ACK_REPORT);
+    uint8_t flags = gr_field_read_u8(in, ACK_DURABLE | ACK_REPORT | ACK_FURTHER);
     m->ack.durable = flags & ACK_DURABLE;
+    if (flags & ACK_FURTHER) {
+        m->ack.further_count = gr_field_read_u8(in, GR_ACK_CALLS_MAX - 2) + 1U;
+        uint64_t *list = gr_arena_array(in->arena, uint64_t, m->ack.further_count);
+        for (uint32_t i = 0; i < m->ack.further_count; i++)
+            list[i] = gr_read_u64(&in->reader);
+        m->ack.further_list = list;
+    }
     if (!(flags & ACK_REPORT))
         return;
     m->ack.report = gr_field_read_record(in, GR_FIELD_VALUES_ALL);
