@@ -4,16 +4,24 @@ SEEDS   = 1000
 FIRST   = 1
 SECONDS = 60
 RELEASE = build/release
+FASTEST = build/optimized
 COMMA   = ,
 IS_SET  = $(filter-out 0 no false,$1)
 SELECT  = $(if $(ONLY),--only '$(ONLY)') $(if $(REPEAT),--repeat '$(REPEAT)') $(if $(call IS_SET,$(LIST)),--list) \
           $(if $(call IS_SET,$(STATUS)),--status)
 C_FILES = $(shell find src include sim test bench -name "*.[ch]" 2>/dev/null)
 
+bench sessions recovery scale: export GRAMME = $(abspath $(FASTEST))/src/bin/gramme
+
 build: ## compile a release into build/release (this is what plain `make` does)
 	@tools/install-deps build
 	@tools/configure release
 	@ninja --quiet -C $(RELEASE) programs
+
+optimized: ## compile with profile-guided and link-time optimization into build/optimized
+	@tools/install-deps optimize
+	@tools/configure optimized
+	@tools/optimize $(FASTEST)
 
 run: build ## start a cluster of three nodes on this machine
 	@exec $(RELEASE)/src/bin/gramme demo
@@ -75,21 +83,23 @@ ifneq ($(call IS_SET,$(CHECK)),)
 	@tools/test-all bench $(SELECT)
 else
 	$(if $(strip $(SELECT)),$(error `make bench` takes ONLY, REPEAT and LIST only with CHECK=1))
-	@$(MAKE) --no-print-directory build
+	@$(MAKE) --no-print-directory build optimized
 	@tools/install-deps bench figure
 	@bench/workloads --picture $(RELEASE)/workloads.svg
+	@bench/workloads breadth
+	@bench/workloads set get incr --connections 1 --seconds 1
 	@bench/transactions
 endif
 
-sessions: build ## benchmark a session store on three sites with a network partition; SMALL=1
+sessions: build optimized ## benchmark a session store on three sites with a network partition; SMALL=1
 	@tools/install-deps bench
 	@E2E_TIMED=yes bench/sessions $(if $(SMALL),--small)
 
-recovery: build ## measure repair, rebalancing and expiry under load (one hour) and draw docs/recovery.svg; ONLY=scenario
+recovery: build optimized ## measure repair, rebalancing and expiry under load (one hour) and draw docs/recovery.svg; ONLY=scenario
 	@tools/install-deps bench figure
 	@E2E_TIMED=yes bench/recovery --picture docs/recovery.svg $(subst $(COMMA), ,$(ONLY))
 
-scale: build ## measure operations with up to ten million keys (one hour)
+scale: build optimized ## measure operations with up to ten million keys (one hour)
 	@tools/install-deps bench figure
 	@bench/workloads --scaling --keys 50000,300000,1000000,10000000 --engine rocksdb,memory \
 		--connections 64 --seconds 3 --picture $(RELEASE)/scale.svg
@@ -102,10 +112,10 @@ figure8: build ## compare the paper's partitioning strategies and draw docs/figu
 	@gnuplot -e "table='$(RELEASE)/figure8.txt'; picture='docs/figure8.svg'" bench/figure8.gnuplot
 
 install: ## install under PREFIX, within DESTDIR if given
-	@tools/install-deps build
-	@tools/configure release -Dprefix=$(PREFIX) -Dlibdir=lib
-	@ninja --quiet -C $(RELEASE) programs
-	@meson install --quiet --no-rebuild -C $(RELEASE) $(if $(DESTDIR),--destdir $(abspath $(DESTDIR)))
+	@tools/install-deps optimize
+	@tools/configure optimized -Dprefix=$(PREFIX) -Dlibdir=lib
+	@tools/optimize $(FASTEST)
+	@meson install --quiet --no-rebuild -C $(FASTEST) $(if $(DESTDIR),--destdir $(abspath $(DESTDIR)))
 	@if [ -z "$(DESTDIR)" ] && [ "$$(id -u)" = 0 ]; then PATH="$$PATH:/usr/sbin:/sbin" ldconfig; fi
 
 deb: ## build the Debian packages into build/deb
@@ -118,4 +128,5 @@ clean: ## remove everything that was built
 help: ## print this list
 	@sed -n 's/^\([a-z0-9-]*\):.*## /\1\t/p' Makefile | expand -t 14
 
-.PHONY: build run quick test proof check docs fmt sim sim-canaries sim-crowd sim-overload fuzz bench sessions recovery scale figure8 install deb clean help
+.DEFAULT_GOAL = build
+.PHONY: build optimized run quick test proof check docs fmt sim sim-canaries sim-crowd sim-overload fuzz bench sessions recovery scale figure8 install deb clean help

@@ -54,6 +54,13 @@ if get_option('optimization') == '3' and get_option('debug')
     add_project_arguments('-g1', language: 'c')
 endif
 
+# tools/optimize. Code that the training has not run is optimized as usual, instead of for size.
+if get_option('b_pgo') == 'use' and cc.get_id() == 'gcc'
+    add_project_arguments('-fprofile-partial-training', '-Wno-missing-profile', language: 'c')
+    # At link time, GCC reports reads on paths that it has invented itself.
+    add_project_link_arguments('-fprofile-partial-training', '-Wno-stringop-overread', language: 'c')
+endif
+
 if get_option('fuzz')
     add_project_arguments('-fsanitize=fuzzer-no-link', language: 'c')
 endif

@@ -14,6 +14,7 @@ from runner import ROOT, Part, count_closing_line, count_exit_code, count_tap
 # The limits only detect hangs. They allow for a slow processor and for the load of the other parts.
 LIMIT_S, SUITE_LIMIT_S, PROOF_LIMIT_S = 2400, 1200, 7200
 SERIAL_TIERS = ("scale", "platforms", "bench")
+OPTIMIZED_TIERS = ("scale", "bench")  # They run the program as it is shipped.
 SKIPPED = 77  # the exit status of tools/release without the git history
 # By the first component of a test's name. The other tests are unit tests.
 CATEGORIES = {"lint": "lint", "lint-changed": "lint", "analyzer": "lint", "style": "lint", "sim": "simulator",
@@ -59,6 +60,12 @@ def release_build(release: str) -> Part:
     return Part(f"build/{release}", ["sh", "-c", script], LIMIT_S, count_exit_code, category="builds")
 
 
+@functools.cache
+def optimized_build() -> Part:
+    return Part("build/optimized", ["make", "--no-print-directory", "optimized"], LIMIT_S, count_exit_code,
+                category="builds")
+
+
 def flavour_of(test: Test, plan: str) -> str:
     is_quick = "short" in PLANS[plan] and test.tier in ("short", "quick", "full")
     return test.row.build or ("asan" if test.tier == "asan" else "quick" if is_quick else "release")
@@ -81,6 +88,9 @@ def program_part(test: Test, build: Build) -> Part:
                 needs=[build.compile([word for word in command if word.startswith(f"{build.folder}/")]),
                        *map(release_build, row.releases.split())],
                 env={"GRAMME": f"{build.folder}/src/bin/gramme", "BUILD_DIR": build.folder})
+    if test.tier in OPTIMIZED_TIERS:  # The helper programs remain those of the ordinary build.
+        part.needs.append(optimized_build())
+        part.env["GRAMME"] = f"{ROOT}/build/optimized/src/bin/gramme"
     if test.tier in SERIAL_TIERS:
         part.command += row.long.split()
         part.alone = True

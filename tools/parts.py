@@ -38,7 +38,7 @@ SCHEDULES = "python3 test/model/replay_schedules.py {build}/test/model/model_rep
 DURABILITY = "bench/workloads basic --engine rocksdb,memory --durability commit,interval"
 TLS_NEIGHBORS = "crowd,hot,lock,compute,json,calls,deletes,ingest"
 SLOW_RELEASE = "bench/workloads --release latest --seconds 2"
-RECOVERIES = " ".join(f"bench/recovery/{name}" for name in ("scale", "wide", "outage", "backup", "planned"))
+RECOVERIES = " ".join(f"bench/recovery/{name}" for name in ("scale", "wide", "outage", "behind", "backup", "planned"))
 IO_THREADS = "E2E_IO_THREADS=2"  # on any machine; test/proof/threads also runs these suites with none
 
 # Parts start in this order, so the long ones of each kind come first.
@@ -145,6 +145,7 @@ TABLE = [
     Row("proof/threads", "scale", f"{PROOF} plain threads", "e2e"),
     Row("bench/backup bench/sessions", "scale bench", BENCH),
     Row("bench/workloads bench/collections bench/coordination bench/http bench/sizing", "bench", BENCH, "bench"),
+    Row("bench/breadth", "bench", "bench/workloads breadth", "bench"),
     Row("bench/workloads", "scale", f"{BENCH} --alone --rounds 1"),
     Row("bench/collections", "scale", f"{BENCH} --rounds 1"),
     Row("bench/coordination", "scale", f"{BENCH} --rounds 1 --seconds 3 --rate 200"),
