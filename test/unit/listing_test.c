@@ -163,6 +163,20 @@ static void equal_replicas_send_no_keys(void)
     trio_check(trio_reached(B, GR_PROBE_SCAN_SAME) == 2 * same - 1, "one partition is read");
 }
 
+// keys-9. A has missed both writes, so its checksum is that of B. Only B's clock shows that C's value is deleted.
+static void a_larger_quorum_reads_all_pages(void)
+{
+    trio_mend();
+    trio_cut(A);
+    trio_expect(B, "SET k v", "OK");
+    alone(B, "DEL k", "1");
+    trio_props("default", "r", "3");
+    trio_drop(GR_MSG_PROBE, true);
+    trio_drop(GR_MSG_DELTA, true);
+    trio_heal();
+    trio_expect(A, "KEYS *", "[]");
+}
+
 int main(void)
 {
     static const struct trio_story story[] = {
@@ -173,6 +187,7 @@ int main(void)
         {"an addition survives a delete", an_addition_survives_a_delete, 1, {0}},
         {"listings agree with reads", listings_agree_with_reads, 1, {0}},
         {"equal replicas send no keys", equal_replicas_send_no_keys, 2, {0}},
+        {"a larger quorum reads all pages", a_larger_quorum_reads_all_pages, 1, {0}},
         {"a summary has the TTL", a_summary_has_the_ttl, 2, {0}},
         {"a flushed set is not listed", a_flushed_set_is_not_listed, 2, {0}},
     };

@@ -19,6 +19,7 @@
 //       its type (value-3), the page is read again with the elements. So is one that may count flushed elements.
 //   keys-9  If this node reads a page itself, the others get the checksum of its partition. A holder with the same one
 //       reads nothing, and that page counts for it too. If that page is late or fails, the holder is asked again.
+//       This needs a quorum of two, because a third page could have a key that only that holder's clock shows as deleted.
 //
 // Owns: pages are copied into the call's arena. Bounds: about `limit` keys, or ARENA_BYTES_MAX and
 // the pages then at hand in one call; and it ends with the first partition behind PATIENCE_MS, so
@@ -418,8 +419,8 @@ static bool ask(struct gr_node *node, struct gr_keys *scan, uint8_t position, bo
             .cursor = scan->cursor,
             .limit = scan->limit,
             .listing = scan->listing,
-            .has_sum = own_state(node, scan) == ASKED && is_first &&
-                       can_compare(node, scan->partition) &&
+            .has_sum = own_state(node, scan) == ASKED && is_first && scan->need.count == 1 &&
+                       gr_need_total(&scan->need) == 2 && can_compare(node, scan->partition) &&
                        node->config.spoken >= GR_SPOKEN_SCAN_SUM,
             .sum = node->partition[scan->partition].sum}};
     if (own)
