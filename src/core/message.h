@@ -83,6 +83,7 @@ struct gr_command {
     bool bare;                 // LOCK: the elements of a paged key need no values
     bool ignores_string;       // LOCK: the step needs no string value (kept_value-2)
     bool keeps_lock;           // COMMIT
+    bool confirms;             // COMMIT: a round follows even if no part writes (strict_commit-6)
     bool fails_over;   // RUN, LOCK: the sender has skipped an owner that has failed (claim-5)
     bool accepts_full; // RUN, LOCK: a coordinator below its disk reserve will do (route-9)
     bool insists;      // RUN, LOCK: no rival may decline the claim (route-11)

@@ -157,6 +157,7 @@ static inline const struct gr_command *some_command(
     }
     command->time_us = some_flag(random) ? (int64_t)some_u64(random) : 0;
     command->keeps_lock = some_flag(random);
+    command->confirms = command->transaction % 2 == 0;
     command->draft = some_record(random, arena, SOME_ALL);
     return command;
 }
@@ -178,7 +179,8 @@ static inline const struct gr_result *some_result(struct gr_random *random, stru
         grant->pen.member = gr_random_below(random, GR_MEMBER_ID_MAX + 1);
         grant->pen.over = (uint32_t)some_u64(random);
         grant->state = some_record(random, arena, SOME_ALL);
-        grant->keeps_value = grant->state.count == 1 && grant->state.folder == NULL && grant->pen.over % 2 == 0;
+        grant->keeps_value =
+            grant->state.count == 1 && grant->state.folder == NULL && grant->pen.over % 2 == 0;
         result->grant = grant;
         result->time_us = some_flag(random) ? (int64_t)some_u64(random) : 0;
         return result;
@@ -295,8 +297,9 @@ static inline bool same_command(const struct gr_command *a, const struct gr_comm
 {
     return a->kind == b->kind && same_request(&a->request, &b->request) &&
            a->transaction == b->transaction && a->age == b->age && a->has_lock == b->has_lock &&
-           a->has_others == b->has_others && a->shares == b->shares && a->anyhow == b->anyhow && a->ignores_string == b->ignores_string &&
-           a->counted == b->counted && a->keeps_lock == b->keeps_lock &&
+           a->has_others == b->has_others && a->shares == b->shares && a->anyhow == b->anyhow &&
+           a->ignores_string == b->ignores_string && a->counted == b->counted &&
+           a->keeps_lock == b->keeps_lock && a->confirms == b->confirms &&
            a->degraded == b->degraded && a->accepts_full == b->accepts_full &&
            a->fails_over == b->fails_over && a->insists == b->insists && a->time_us == b->time_us &&
            a->request.sent == b->request.sent && same_record(&a->draft, &b->draft) &&
@@ -312,8 +315,8 @@ static inline bool same_grant(const struct gr_lock_grant *a, const struct gr_loc
     if (a == NULL || b == NULL)
         return a == b;
     return gr_actor_compare(a->pen.actor, b->pen.actor) == 0 && a->pen.member == b->pen.member &&
-           a->pen.over == b->pen.over && a->term == b->term && a->now.ms == b->now.ms && a->keeps_value == b->keeps_value &&
-           same_record(&a->state, &b->state);
+           a->pen.over == b->pen.over && a->term == b->term && a->now.ms == b->now.ms &&
+           a->keeps_value == b->keeps_value && same_record(&a->state, &b->state);
 }
 
 static inline bool same_result(const struct gr_result *a, const struct gr_result *b)

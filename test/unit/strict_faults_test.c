@@ -70,6 +70,19 @@ static void waits_for_the_disks(void)
     trio_hold_syncs(false);
 }
 
+// delivery-2. A replica that is only slow would queue every copy.
+static void repeats_a_write_ever_less_often(void)
+{
+    begin();
+    uint64_t writes = trio_sent(GR_MSG_DELTA);
+    trio_drop(GR_MSG_ACK, true);
+    trio_begin(A, "SET k 2");
+    trio_pass(3000);
+    trio_check(trio_sent(GR_MSG_DELTA) - writes <= 2 * 4, "each replica gets four copies at most");
+    trio_drop(GR_MSG_ACK, false);
+    trio_expect(A, "", "OK");
+}
+
 static bool delay_proposals(int from, int to, const struct gr_message *message, size_t bytes)
 {
     (void)from, (void)to, (void)bytes;
@@ -587,6 +600,7 @@ int main(void)
             {GR_CANARY_STRICT_READS_ORDINARY}},
         {"a write waits for the voters' disks", waits_for_the_disks, 2,
             {GR_CANARY_STRICT_VOTE_UNSYNCED, GR_CANARY_STRICT_APPLIED_EARLY}},
+        {"a write is repeated ever less often", repeats_a_write_ever_less_often, 2, {0}},
         {"an adopted write is chosen again", chooses_again_what_it_adopts, 2, {0}},
         {"a proposed command never runs again", never_repeats_a_proposal, 2,
             {GR_CANARY_STRICT_PROPOSAL_REPEATED}},

@@ -1,4 +1,5 @@
 // Tests the commands on strict keys in a cluster without faults.
+#include <stdio.h>
 #include <string.h>
 
 #include "core/placement/holder.h"
@@ -310,6 +311,62 @@ static void limits_a_write(void)
     trio_check(trio_ask_raw(B, word, 3).data[0] == '+', "a value of 2 MiB fits");
 }
 
+// Removed members have no value, but their names are part of the write.
+static void limits_a_removal(void)
+{
+    enum { MEMBERS = 300 };
+    static uint8_t member[10000];
+    struct gr_bytes word[] = {gr_bytes_text("ZADD"), gr_bytes_text("z"), gr_bytes_text("1"),
+        gr_bytes(member, sizeof member)};
+    trio_strict("*");
+    for (uint32_t i = 0; i < MEMBERS; i++) {
+        memcpy(member, &i, sizeof i);
+        trio_check(trio_ask_raw(B, word, 4).data[0] == ':', "a member is added");
+    }
+    trio_expect(B, "ZREMRANGEBYRANK z 1 -1", "-ERR");
+    trio_expect(B, "ZREMRANGEBYRANK z 0 99", "100");
+}
+
+static bool drop_rounds_of_commits(int from, int to, const struct gr_message *message, size_t bytes)
+{
+    (void)from, (void)to, (void)bytes;
+    if (message->type == GR_MSG_COMMAND && message->command->kind == GR_COMMAND_COMMIT)
+        trio_drop(GR_MSG_BALLOT, true);
+    return false;
+}
+
+// Once the block has its locks, no coordinator can tell whether it has been deposed.
+static bool succeeds_unconfirmed(const char *second)
+{
+    char block[100];
+    trio_strict("{a}*");
+    trio_expect(B, "MSET {a}lock mine {a}other 1 {b}result old", "OK");
+    trio_watch(drop_rounds_of_commits);
+    (void)snprintf(block, sizeof block, "MULTI\r\nGET {a}lock\r\n%s\r\nEXEC", second);
+    trio_begin(B, block);
+    bool succeeds = strstr(trio_replies(B, 4), "[mine ") != NULL;
+    trio_watch(NULL);
+    trio_drop(GR_MSG_BALLOT, false);
+    return succeeds;
+}
+
+// strict_commit-6.
+static void confirms_a_guard(void)
+{
+    trio_check(!succeeds_unconfirmed("SET {b}result new"), "the block fails");
+    trio_expect(B, "GET {b}result", "old");
+}
+
+static void confirms_a_read_of_two_partitions(void)
+{
+    trio_check(!succeeds_unconfirmed("GET {b}result"), "the block fails");
+}
+
+static void reads_one_partition_without_a_round(void)
+{
+    trio_check(succeeds_unconfirmed("GET {a}other"), "the block succeeds");
+}
+
 #define BLOCK "MULTI\r\nSET k 2 XX KEEPTTL\r\nEXEC"
 
 // strict_commit-5. The last block joins a group whose lock was granted before the expiry.
@@ -423,6 +480,10 @@ int main(void)
         {"a coordinator needs the horizon", needs_the_horizon, 2, {0}},
         {"full disks refuse only new data", respects_the_disk_reserve, 2, {GR_CANARY_NONE}},
         {"a write is limited to 2 MiB", limits_a_write, 2, {GR_CANARY_NONE}},
+        {"a removal has that limit too", limits_a_removal, 2, {0}},
+        {"a guard is confirmed before the write", confirms_a_guard, 2, {0}},
+        {"a read of two partitions is confirmed", confirms_a_read_of_two_partitions, 2, {0}},
+        {"a read of one partition needs no round", reads_one_partition_without_a_round, 2, {0}},
         {"a block over that limit writes nothing", limits_a_block, 2, {0}},
         {"a failed transaction asks no further voter", drops_a_paused_lock_request, 2,
             {GR_CANARY_NONE}},

@@ -37,8 +37,8 @@ void gr_commit_begin(struct gr_node *node, struct gr_transaction *tx, enum gr_ro
     gr_assert(tx->loading == 0 && tx->round == GR_ROUND_NONE && tx->in_flight == 0); // commit-1
     gr_moves_on_write(node, tx);
     tx->round = round;
-    tx->next_clean = 0;
-    tx->sends_last = false;
+    tx->phase = tx->has_strict ? GR_PHASE_CONFIRMS : GR_PHASE_WRITES;
+    tx->next_key = 0;
     tx->burst = FIRST_BURST * GR_MAX(tx->units, 1U);
     struct gr_list_node *link = tx->ordered ? NULL : tx->dirty.first;
     for (uint32_t left = tx->dirty.count; link != NULL && left > 0; left--) { // commit-6
@@ -94,6 +94,7 @@ static void send_part(
     command.time_us = gr_transaction_time(node);
     command.degraded = key->is_degraded;
     command.keeps_lock = tx->round == GR_ROUND_KEEP;
+    command.confirms = tx->phase == GR_PHASE_CONFIRMS && node->config.spoken >= GR_SPOKEN_TERMS;
     command.request.id = key->id;
     command.request.ticket = key->write = key->in_dirty.in ? gr_commit_add_write(node, tx) : 0;
     key->write_bytes = gr_command_bytes(&command);
@@ -115,17 +116,36 @@ static void send_part(
         gr_shared_release(shared);
 }
 
-// strict_commit-1. A changed strict key is sent with the other keys of its partition.
+// strict_commit-1. A strict key that has changed or confirms is sent with the other keys of its partition.
 static void send_key(struct gr_node *node, struct gr_transaction *tx, struct gr_used_key *key)
 {
-    gr_assert(tx->error.err == GR_OK || (tx->wrote && !tx->ordered));              // commit-3
-    gr_assert(key->in_dirty.in || (key->locked && tx->round == GR_ROUND_RELEASE)); // commit-4
+    gr_assert(tx->error.err == GR_OK || (tx->wrote && !tx->ordered)); // commit-3
+    gr_assert(key->in_dirty.in || key->confirms ||
+              (key->locked && tx->round == GR_ROUND_RELEASE)); // commit-4
     uint32_t parts = 1;
     for (const struct gr_used_key *other = key->next_part;
-        other != NULL && other != key && key->in_dirty.in; other = other->next_part)
+        other != NULL && other != key && (key->in_dirty.in || key->confirms);
+        other = other->next_part)
         parts++;
     for (uint32_t i = 0; i < parts; i++, key = key->next_part)
         send_part(node, tx, key, parts);
+}
+
+// strict_commit-6. NULL: there is none for now. The phase ends when all have been answered.
+static struct gr_used_key *next_to_confirm(struct gr_transaction *tx)
+{
+    while (tx->next_key < tx->key_count && !tx->lost) {
+        struct gr_used_key *key = tx->key[tx->next_key++];
+        if (key->confirms)
+            return key;
+    }
+    if (tx->lost) {
+        tx->error = (struct gr_result){.outcome = GR_REJECTED, .err = GR_ERR_RESTART};
+    } else if (tx->in_flight == 0) {
+        tx->phase = GR_PHASE_WRITES;
+        tx->next_key = 0;
+    }
+    return NULL;
 }
 
 // NULL: there is none for now.
@@ -135,18 +155,22 @@ static struct gr_used_key *next_key(const struct gr_node *node, struct gr_transa
     if (tx->in_flight >= WINDOW || tx->bytes_in_flight >= WINDOW_BYTES ||
         (failed && (tx->ordered || !tx->wrote))) // commit-3
         return NULL;
+    struct gr_used_key *confirmed = tx->phase == GR_PHASE_CONFIRMS ? next_to_confirm(tx) : NULL;
+    if (tx->phase == GR_PHASE_CONFIRMS)
+        return confirmed;
     if (tx->dirty.first != NULL) {
         struct gr_used_key *key = GR_CONTAINER(tx->dirty.first, struct gr_used_key, in_dirty);
-        bool waits = key->last && !tx->sends_last && GR_RULE(node, SOURCE_FIRST); // commit-6
+        bool waits =
+            key->last && tx->phase == GR_PHASE_WRITES && GR_RULE(node, SOURCE_FIRST); // commit-6
         if ((tx->ordered || waits) && (tx->in_flight > 0 || failed))
             return NULL;
-        tx->sends_last |= waits;
+        tx->phase = waits ? GR_PHASE_WRITES_LAST : tx->phase;
         return !tx->has_stages || gr_commit_order_admits(node, tx, key) ? key : NULL;
     }
     if (tx->has_stages && !gr_commit_order_admits(node, tx, NULL))
         return NULL;
-    while (tx->round == GR_ROUND_RELEASE && !failed && tx->next_clean < tx->key_count) { // commit-4
-        struct gr_used_key *key = tx->key[tx->next_clean++];
+    while (tx->round == GR_ROUND_RELEASE && !failed && tx->next_key < tx->key_count) { // commit-4
+        struct gr_used_key *key = tx->key[tx->next_key++];
         if (key->locked)
             return key;
     }

@@ -8,6 +8,8 @@
 //   strict_commit-4  A commit that is too large for one partition is refused before any key is sent.
 //   strict_commit-5  Only the coordinator expires a key (strict_task-2), so a transaction sees it as it was at the grant.
 //       A group restarts instead, because some of its units may have begun after the expiry.
+//   strict_commit-6  A partition that a transaction has only read confirms its term with a round, before any write is
+//       sent. Its locks then still held after the last grant elsewhere. A transaction in one partition needs no round.
 //
 // Owns: node->strict_commits.
 #include "core/command/strict_task.h"
@@ -41,15 +43,18 @@ struct gr_wall gr_strict_time_of_due(
     return key->granted;
 }
 
-// strict_commit-4.
-static bool do_parts_fit(const struct gr_used_key *first)
+// strict_commit-4, strict_commit-6.
+static bool check_parts(const struct gr_transaction *tx, struct gr_used_key *first)
 {
     size_t weight = 0;
+    uint32_t count = 0;
     const struct gr_used_key *key = first;
     do {
         weight += key->in_dirty.in ? gr_strict_weight(&key->key, &key->copy.draft.record) : 0;
+        count++;
         key = key->next_part;
     } while (key != first);
+    first->confirms = weight == 0 && count < tx->key_count;
     return gr_strict_fits(weight);
 }
 
@@ -61,6 +66,7 @@ enum gr_err gr_strict_link_parts(struct gr_node *node, struct gr_transaction *tx
         struct gr_used_key *key = tx->key[i];
         struct gr_used_key **other = &first[gr_ring_partition(node->ring, key->key.slot)];
         key->next_part = NULL;
+        key->confirms = false;
         if (!key->locked || key->term == 0)
             continue;
         *other = *other != NULL ? *other : key;
@@ -74,9 +80,9 @@ enum gr_err gr_strict_link_parts(struct gr_node *node, struct gr_transaction *tx
         struct gr_used_key *key = tx->key[i];
         if (key->next_part == NULL)
             continue;
-        const struct gr_used_key *head = first[gr_ring_partition(node->ring, key->key.slot)];
+        struct gr_used_key *head = first[gr_ring_partition(node->ring, key->key.slot)];
         key->last = head->last;
-        if (key == head && !do_parts_fit(head))
+        if (key == head && !check_parts(tx, head))
             return GR_ERR_LIMIT_STRICT;
     }
     return GR_OK;
@@ -131,7 +137,6 @@ static enum gr_err check(
     return err != GR_OK || *ret_weight == 0 ? err : gr_term_admits(term, *ret_weight);
 }
 
-// The grants were confirmed and the locks have lasted, so parts that only read need no further round.
 static void commit(struct gr_node *node, struct gr_strict_task *first)
 {
     struct gr_term *term = gr_term_serving(node, first->partition, true);
@@ -150,13 +155,14 @@ static void commit(struct gr_node *node, struct gr_strict_task *first)
         if (part->task.result.written)
             gr_strict_task_write(node, part, term, draft);
     }
-    for (part = part_of(parts.first); part != NULL && weight > 0;
+    bool has_round = weight > 0 || first->task.command.confirms; // strict_commit-6
+    for (part = part_of(parts.first); part != NULL && has_round;
         part = part_of(part->task.link.after))
-        gr_strict_task_reply(node, part, term, true);
+        gr_strict_task_reply(node, part, term, weight > 0);
     while ((part = part_of(gr_list_take(&parts))) != NULL) {
         if (!part->task.command.keeps_lock) // Other commands may run now.
             gr_locks_release(node, &part->task.command.request.key, &part->task.owner);
-        if (weight == 0)
+        if (!has_round)
             gr_strict_task_finish(node, part, &part->task.result);
     }
 }

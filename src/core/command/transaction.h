@@ -111,6 +111,7 @@ struct gr_used_key {
     uint64_t term;                   // of its lock; 0: the key is ordinary
     struct gr_wall granted, expires; // strict_task-2: at the former, it had not expired yet
     struct gr_used_key *next_part;   // in a circle, during a round; or NULL
+    bool confirms;                   // strict_commit-6: for its circle
     uint8_t bytes[];
 };
 
@@ -123,6 +124,12 @@ enum gr_round {
     GR_ROUND_NONE,
     GR_ROUND_KEEP,    // write the changed keys, and keep all locks
     GR_ROUND_RELEASE, // write the changed keys, and release all locks
+};
+
+enum gr_round_phase {
+    GR_PHASE_CONFIRMS, // strict_commit-6
+    GR_PHASE_WRITES,
+    GR_PHASE_WRITES_LAST, // commit-6: the other keys are written
 };
 
 // What moves.c knows of a transaction.
@@ -165,12 +172,12 @@ struct gr_transaction {
     struct gr_transaction_moves moves;
     // commit.c
     enum gr_round round; // in progress
+    enum gr_round_phase phase;
     bool ordered, paced;
-    bool sends_last;        // commit-6: the other keys are written
-    bool lost;              // a lock of an unchanged key was lost
-    uint8_t primaries;      // the fewest owners that have acknowledged one of its writes
-    struct gr_result error; // of the round's first failed write
-    uint32_t next_clean, in_flight;
+    bool lost;                    // a lock of an unchanged key was lost
+    uint8_t primaries;            // the fewest owners that have acknowledged one of its writes
+    struct gr_result error;       // of the round's first failed write
+    uint32_t next_key, in_flight; // the first of these is an index
     size_t bytes_in_flight;
     uint32_t burst;             // commit-7: keys that may be sent
     struct gr_instant burst_at; // before this time
@@ -308,7 +315,7 @@ struct gr_wall gr_strict_time_of_due(
 // The transaction has got a lock, and has strict keys. `is_first`: it had no lock on that key.
 void gr_strict_on_grant(struct gr_node *node, struct gr_transaction *tx, struct gr_used_key *key,
     const struct gr_lock_grant *grant, bool is_first);
-// Before a round. Sets `next_part` of all keys.
+// Before a round. Sets `next_part` and `confirms` of all keys.
 [[nodiscard]] enum gr_err gr_strict_link_parts(struct gr_node *node, struct gr_transaction *tx);
 
 // ---- commit_order.c -------------------------------------------------------------------------

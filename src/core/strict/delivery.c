@@ -2,7 +2,7 @@
 //
 //   delivery-1  A write reaches no replica before it is chosen.
 //   delivery-2  It is settled when a majority of the replicas has synced it, this node has tried to apply it, and
-//       all earlier writes are settled. Until then it is sent again. No hint is stored for it.
+//       all earlier writes are settled. Until then it is sent again, after a delay that doubles. No hint is stored for it.
 //   delivery-3  Commands of its key wait until this node's replica has it.
 //   delivery-4  A replica below its disk reserve is sent new data only if the majority needs it.
 //
@@ -25,7 +25,7 @@ struct delivery {
     struct gr_preference list;
     uint8_t synced; // positions, a bit each
     enum { OWN_UNSENT, OWN_SENT, OWN_ENDED } own;
-    struct gr_instant resend_at; // 0: it has not been sent
+    struct gr_instant sent_at, resend_at; // 0: it has not been sent
 };
 
 static struct delivery *delivery_of(struct gr_list_node *link)
@@ -35,12 +35,14 @@ static struct delivery *delivery_of(struct gr_list_node *link)
 
 size_t gr_strict_weight(const struct gr_key *key, const struct gr_record *write)
 {
-    size_t items = 0;
+    size_t items = 0, removed_bytes = 0;
     for (uint32_t i = 0; i < gr_record_elements(write); i++) {
         const struct gr_record *element = &write->folder->element[i].record;
         items += 1 + element->count + element->context.vv_count + element->context.cloud_count;
+        removed_bytes += element->count == 0 ? write->folder->element[i].name.size : 0;
     }
-    return WRITE_BYTES + key->key.size + gr_record_value_bytes(write) + ITEM_BYTES * items;
+    return WRITE_BYTES + key->key.size + gr_record_value_bytes(write) + removed_bytes +
+           ITEM_BYTES * items;
 }
 
 void gr_delivery_add(struct gr_node *node, struct gr_term *term,
@@ -169,7 +171,9 @@ static void send(struct gr_node *node, struct gr_term *term, struct delivery *de
         if (i >= list.n || list.voter[i] != delivery->list.voter[i])
             delivery->synced &= (uint8_t)~(1U << i);
     delivery->list = list;
-    delivery->resend_at.ns = node->now.ns + node->config.failover_timeout.ns + delivery->work.ns;
+    delivery->sent_at = is_first ? node->now : delivery->sent_at;
+    delivery->resend_at.ns = node->now.ns + (node->now.ns - delivery->sent_at.ns) +
+                             node->config.failover_timeout.ns + delivery->work.ns;
     struct gr_message delta = {.type = GR_MSG_DELTA,
         .id = delivery->call.id,
         .deadline_ms =

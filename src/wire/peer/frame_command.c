@@ -30,6 +30,9 @@ enum {
     BARE = 1 << 5,
     SHARES = 1 << 6, // likewise
     IGNORES_STRING = 1 << 7,
+    // COMMIT
+    KEEPS_LOCK = 1 << 0,
+    CONFIRMS = 1 << 1,
     // RESULT
     EXISTED = 1 << 0,
     WRITTEN = 1 << 1,
@@ -301,7 +304,7 @@ GR_FRAME_WRITE(command)
     gr_write_u64(w, request->id.run);
     gr_write_varint(w, request->id.number);
     if (command->kind == GR_COMMAND_COMMIT) {
-        gr_write_u8(w, command->keeps_lock);
+        gr_write_u8(w, bit(command->keeps_lock, KEEPS_LOCK) | bit(command->confirms, CONFIRMS));
         gr_frame_write_piece(out, m, &command->draft);
         return;
     }
@@ -378,7 +381,9 @@ GR_FRAME_READ(command)
     request->id.number = gr_read_varint(&in->reader);
     if (command->kind == GR_COMMAND_COMMIT) {
         command->time_us = (int64_t)time;
-        command->keeps_lock = gr_field_read_u8(in, 1);
+        uint8_t flags = gr_field_read_u8(in, KEEPS_LOCK | CONFIRMS);
+        command->keeps_lock = flags & KEEPS_LOCK;
+        command->confirms = flags & CONFIRMS;
         command->draft = gr_frame_read_piece(
             in, m, command->linearizable ? GR_FIELD_VALUES_ALL : GR_FIELD_VALUES_ANY);
         return;
