@@ -110,7 +110,8 @@ struct gr_command {
 };
 
 // Like gr_request_copy and gr_request_bytes.
-struct gr_command gr_command_copy(struct gr_arena *arena, const struct gr_command *command);
+void gr_command_copy(
+    struct gr_arena *arena, const struct gr_command *command, struct gr_command *ret);
 size_t gr_command_bytes(const struct gr_command *command);
 // The elements that the coordinator reads for a RUN or a LOCK.
 struct gr_scope gr_command_scope(const struct gr_command *command);

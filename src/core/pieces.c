@@ -101,7 +101,7 @@ bool gr_pieces_send(struct gr_node *node, uint16_t peer, const struct gr_message
     pieces->message = with_write(message, GR_RECORD_NOTHING, command);
     pieces->message.key = gr_key_copy(arena, &message->key);
     if (message->type == GR_MSG_COMMAND) {
-        *command = gr_command_copy(arena, command);
+        gr_command_copy(arena, command, command);
     } else {
         struct gr_msg_delta *delta = &pieces->message.delta;
         size_t bytes = delta->relay_count * sizeof *delta->relay_list;

@@ -25,38 +25,44 @@ static const struct gr_declaration *copy_declaration(
     return copy;
 }
 
-struct gr_request gr_request_copy(struct gr_arena *arena, const struct gr_request *request)
+// Replaces all that the request borrows by copies.
+static void copy_contents(struct gr_arena *arena, struct gr_request *request)
 {
-    struct gr_request copy = *request;
-    copy.key = gr_key_copy(arena, &request->key);
-    copy.value = gr_arena_copy(arena, request->value);
-    copy.context = gr_context_copy(arena, &request->context);
-    copy.scope = gr_scope_copy(arena, &request->scope);
+    request->key = gr_key_copy(arena, &request->key);
+    request->value = gr_arena_copy(arena, request->value);
+    request->context = gr_context_copy(arena, &request->context);
+    request->scope = gr_scope_copy(arena, &request->scope);
     if (request->verb == GR_VERB_RESTORE)
-        copy.restore.origin = copy_origins(arena, &request->restore);
+        request->restore.origin = copy_origins(arena, &request->restore);
     if (request->transaction.declared != NULL)
-        copy.transaction.declared = copy_declaration(arena, request->transaction.declared);
+        request->transaction.declared = copy_declaration(arena, request->transaction.declared);
     if (request->values == NULL)
-        return copy;
+        return;
     struct gr_bytes *values = gr_arena_array(arena, struct gr_bytes, request->scope.count);
     for (uint32_t i = 0; i < request->scope.count; i++)
         values[i] = gr_arena_copy(arena, request->values[i]);
-    copy.values = values;
+    request->values = values;
+}
+
+struct gr_request gr_request_copy(struct gr_arena *arena, const struct gr_request *request)
+{
+    struct gr_request copy = *request;
+    copy_contents(arena, &copy);
     return copy;
 }
 
-struct gr_command gr_command_copy(struct gr_arena *arena, const struct gr_command *command)
+void gr_command_copy(
+    struct gr_arena *arena, const struct gr_command *command, struct gr_command *ret)
 {
     enum { SLACK_BYTES = 320 }; // alignment, and a small record that the coordinator reads
     const struct gr_key *key = &command->request.key;
     gr_arena_reserve(
         arena, gr_command_bytes(command) + key->key.size + key->bucket.size + SLACK_BYTES);
-    struct gr_command copy = *command;
-    copy.request = gr_request_copy(arena, &command->request);
+    *ret = *command;
+    copy_contents(arena, &ret->request);
     if (command->kind == GR_COMMAND_COMMIT)
-        copy.draft = gr_record_copy(arena, &command->draft, false);
-    copy.replica = NULL;
-    return copy;
+        ret->draft = gr_record_copy(arena, &command->draft, false);
+    ret->replica = NULL;
 }
 
 size_t gr_command_bytes(const struct gr_command *command)

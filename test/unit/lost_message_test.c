@@ -155,6 +155,16 @@ static void restarts_a_cut_commit(void)
     trio_everywhere("SCARD s", "13");
 }
 
+static void releases_the_lock_of_a_lost_grant(void)
+{
+    trio_drop(GR_MSG_RESULT, true);
+    trio_expect(B, "MULTI", "OK");
+    trio_expect(B, "GETDEL k", "QUEUED");
+    trio_expect(B, "EXEC", "-NOTDONE");
+    trio_check(gr_node_stats(trio_node(A)).locks == 0, "the lock ends with its transaction");
+    trio_drop(GR_MSG_RESULT, false);
+}
+
 int main(void)
 {
     static const struct trio_story stories[] = {
@@ -166,6 +176,7 @@ int main(void)
         {"its first repetition needs no hedge", repeats_it_without_hedges, 2, {0}},
         {"a lost request for a token goes to another owner", asks_another_owner_for_a_token, 2,
             {0}},
+        {"the lock of a lost grant is released", releases_the_lock_of_a_lost_grant, 2, {0}},
         {"a commit without its last pieces restarts", restarts_a_cut_commit, 2, {0}},
     };
     return trio_tell(stories, GR_COUNT(stories));

@@ -616,7 +616,7 @@ void gr_execute_start(
     }
     struct gr_task *task = gr_call_new(node, GR_CALL_EXECUTE, sizeof *task, asker,
         request->timeout.ns > 0 ? request->timeout : node->config.write_timeout);
-    task->command = gr_command_copy(&task->call.arena, command);
+    gr_command_copy(&task->call.arena, command, &task->command);
     gr_call_account(node, &task->call);
     node->executing++;
     task->coordination =
@@ -633,7 +633,7 @@ void gr_execute_start(
         lock->used = node->now;
     struct gr_result refusal;
     if (gr_task_has_lost_lock(node, task) ||
-        !gr_kept_value_restore(lock, &task->call.arena, &task->command.draft))
+        (has_lock && !gr_kept_value_restore(lock, &task->call.arena, &task->command.draft)))
         refuse(node, task, GR_ERR_RESTART);
     else if (command->kind == GR_COMMAND_COMMIT)
         start_commit(node, task);

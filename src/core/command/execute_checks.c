@@ -16,15 +16,21 @@ bool gr_task_may_await_owners(const struct gr_node *node, const struct gr_task *
 }
 
 // execute-3.
+static enum gr_err check_partition(
+    const struct gr_node *node, uint32_t partition, const struct gr_preference *list)
+{
+    if (node->store != GR_OK)
+        return node->store;
+    if (!gr_put_may_draw(node, list) || !gr_holder_shows(node, partition))
+        return GR_ERR_NOT_OWNER;
+    return node->partition[partition].damage != NULL ? GR_ERR_LOADING : GR_OK; // count-4
+}
+
 static enum gr_err check_replica(const struct gr_node *node, const struct gr_key *key)
 {
     uint32_t partition = gr_ring_partition(node->ring, key->slot);
     struct gr_preference list = gr_holder_list(node, partition);
-    if (node->store != GR_OK)
-        return node->store;
-    if (!gr_put_may_draw(node, &list) || !gr_holder_shows(node, partition))
-        return GR_ERR_NOT_OWNER;
-    return node->partition[partition].damage != NULL ? GR_ERR_LOADING : GR_OK; // count-4
+    return check_partition(node, partition, &list);
 }
 
 bool gr_may_coordinate(const struct gr_node *node, const struct gr_key *key)
@@ -52,7 +58,9 @@ bool gr_task_may_coordinate(
 {
     const struct gr_request *request = &task->command.request;
     bool serves = node->config.service == GR_SERVICE_READY && node->wall.ms > 0;
-    enum gr_err err = serves ? check_replica(node, &request->key) : GR_ERR_LOADING;
+    uint32_t partition = gr_ring_partition(node->ring, request->key.slot);
+    struct gr_preference list = gr_holder_list(node, partition);
+    enum gr_err err = serves ? check_partition(node, partition, &list) : GR_ERR_LOADING;
     if (node->low_space && (err == GR_OK || err == GR_ERR_STALLED) && !task->command.accepts_full)
         err = GR_ERR_NO_SPACE;
     if (err == GR_OK && task->call.asker.remote && !quorums_fit(request, node->ring->n))
@@ -62,7 +70,7 @@ bool gr_task_may_coordinate(
         return false;
     }
     struct gr_write quorums = {.w = request->w, .pw = request->pw, .dw = request->dw};
-    return gr_put_is_possible(node, &task->call.asker, &request->key, &quorums, ret_refusal);
+    return gr_put_is_possible(node, &task->call.asker, partition, &list, &quorums, ret_refusal);
 }
 
 // A single command has no transaction to restart, so it is sent again.

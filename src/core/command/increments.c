@@ -168,7 +168,7 @@ static struct group *group_for(struct gr_node *node, const struct gr_command *co
     struct group *group = gr_call_new(
         node, GR_CALL_INCREMENTS, sizeof *group, &(struct gr_asker){0}, node->config.write_timeout);
     struct gr_arena *arena = &group->call.arena;
-    group->first = gr_command_copy(arena, command);
+    gr_command_copy(arena, command, &group->first);
     if (command->replica != NULL) {
         struct gr_record *replica = gr_arena_array(arena, struct gr_record, 1);
         *replica = gr_record_copy(arena, command->replica, false);

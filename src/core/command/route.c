@@ -338,7 +338,7 @@ void gr_route_start(struct gr_node *node, const struct gr_asker *asker,
     struct route *route = gr_call_new(node, GR_CALL_ROUTE, sizeof *route, asker,
         asker->timed ? command->request.timeout : timeout);
     route->if_paged = if_paged;
-    route->command = gr_command_copy(&route->call.arena, command);
+    gr_command_copy(&route->call.arena, command, &route->command);
     gr_call_account(node, &route->call);
     if (at == GR_ROUTE_ANY) {
         route->command.linearizable = gr_patterns_state(&node->patterns, key) == GR_PATTERN_STRICT;
@@ -500,6 +500,10 @@ void gr_route_timer(struct gr_node *node, struct gr_call *call)
     } else if (may_have_written(route)) {
         fail(node, route, GR_INDETERMINATE, GR_ERR_NO_REPLY);
     } else {
+        const struct gr_command *command = &route->command;
+        if (command->kind == GR_COMMAND_LOCK && !command->has_others) // Its grant may be lost.
+            (void)gr_node_send(node, route->target,
+                &(struct gr_message){.type = GR_MSG_UNLOCK, .id = command->transaction});
         fail(node, route, GR_REJECTED, GR_ERR_TIMEOUT);
     }
 }

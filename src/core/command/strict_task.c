@@ -270,7 +270,7 @@ void gr_strict_task_start(
     struct gr_strict_task *strict = gr_call_new(node, GR_CALL_STRICT, sizeof *strict, asker,
         request->timeout.ns > 0 ? request->timeout : node->config.write_timeout);
     struct gr_task *task = &strict->task;
-    task->command = gr_command_copy(&task->call.arena, command);
+    gr_command_copy(&task->call.arena, command, &task->command);
     task->combined = GR_COMBINED_OWN;
     task->owner = (struct gr_lock_owner){.transaction = command->peeks ? 0 : command->transaction,
         .age = command->age,

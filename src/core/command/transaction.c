@@ -247,9 +247,12 @@ static bool may_change(struct gr_node *node, const struct gr_used_key *key,
         *ret_refusal = (struct gr_result){.outcome = GR_REJECTED, .err = GR_ERR_STRICT_CLOSED};
         return false;
     }
-    return key->in_dirty.in || key->term != 0 ||
-           gr_put_is_possible(node, asker, &key->key,
-               &(struct gr_write){.w = key->w, .pw = key->pw, .dw = key->dw}, ret_refusal);
+    if (key->in_dirty.in || key->term != 0)
+        return true;
+    uint32_t partition = gr_ring_partition(node->ring, key->key.slot);
+    struct gr_preference list = gr_holder_list(node, partition);
+    return gr_put_is_possible(node, asker, partition, &list,
+        &(struct gr_write){.w = key->w, .pw = key->pw, .dw = key->dw}, ret_refusal);
 }
 
 enum progress {

@@ -57,18 +57,16 @@ struct gr_attendance gr_put_attendance(struct gr_node *node, uint32_t partition,
     return (struct gr_attendance){there, owners, enough && there == gr_need_total(need)};
 }
 
-bool gr_put_is_possible(struct gr_node *node, const struct gr_asker *asker,
-    const struct gr_key *key, const struct gr_write *write, struct gr_result *ret)
+bool gr_put_is_possible(struct gr_node *node, const struct gr_asker *asker, uint32_t partition,
+    const struct gr_preference *list, const struct gr_write *write, struct gr_result *ret)
 {
-    uint32_t partition = gr_ring_partition(node->ring, key->slot);
-    struct gr_preference list = gr_holder_list(node, partition);
-    struct gr_need need = gr_site_need(node->ring, &list, write->w, gr_asker_member(node, asker));
-    struct gr_attendance there = gr_put_attendance(node, partition, &list, write, &need);
+    struct gr_need need = gr_site_need(node->ring, list, write->w, gr_asker_member(node, asker));
+    struct gr_attendance there = gr_put_attendance(node, partition, list, write, &need);
     if (there.enough)
         return true;
     *ret = (struct gr_result){.outcome = GR_REJECTED,
-        .err = gr_put_needed(write, &need) > list.n ? gr_node_refuses_quorum(node, GR_ERR_QUORUM)
-                                                    : GR_ERR_QUORUM,
+        .err = gr_put_needed(write, &need) > list->n ? gr_node_refuses_quorum(node, GR_ERR_QUORUM)
+                                                     : GR_ERR_QUORUM,
         .acks = there.up,
         .primaries = there.owners,
         .needed = gr_put_needed(write, &need),

@@ -179,8 +179,8 @@ void gr_put_start(struct gr_node *node, const struct gr_asker *asker, const stru
 bool gr_put_adopt(struct gr_node *node, const struct gr_asker *asker, struct gr_keyop *op,
     const struct gr_write *write, struct gr_span timeout);
 // Returns true if enough nodes are up for the write's quorums. Otherwise *ret is the rejection.
-bool gr_put_is_possible(struct gr_node *node, const struct gr_asker *asker,
-    const struct gr_key *key, const struct gr_write *write, struct gr_result *ret);
+bool gr_put_is_possible(struct gr_node *node, const struct gr_asker *asker, uint32_t partition,
+    const struct gr_preference *list, const struct gr_write *write, struct gr_result *ret);
 // Returns true if this node may assign dots as an owner in the preference list.
 bool gr_put_may_draw(const struct gr_node *node, const struct gr_preference *list);
 void gr_put_on_silence(struct gr_node *node, struct gr_call *call, uint16_t peer);
