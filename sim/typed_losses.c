@@ -3,7 +3,7 @@
 // typed_oracle.c has the rules that use this, and copies.c reads the disks.
 //
 //   typed_losses-1  A write is excused from being present if a fault took its last copy (copies-1), or
-//       if only corrupt replicas had it when it was acknowledged.
+//       if only corrupt replicas or removed nodes (copies-4) had it when it was acknowledged.
 //   typed_losses-2  A removal is excused in the same way. The disks have a removal if, merged with the
 //       state that its command read, they do not show the removed write.
 //   typed_losses-3  A replica that has lost a key's row claims that its content was deleted, until it
@@ -135,6 +135,15 @@ struct sim_typed_set sim_typed_on_disks(struct sim *sim, enum sim_typed_key key)
     return there;
 }
 
+static bool runs_a_removed_node(const struct sim *sim)
+{
+    for (int n = 0; n < sim->node_count; n++)
+        if (sim->node[n].node != NULL && sim->node[n].was_removed &&
+            !(sim->rings[sim->latest].members >> n & 1))
+            return true;
+    return false;
+}
+
 // typed_losses-1.
 void sim_typed_acknowledged(struct sim *sim, int number)
 {
@@ -144,11 +153,13 @@ void sim_typed_acknowledged(struct sim *sim, int number)
         return;
     struct gr_arena arena = {0};
     struct sim_copies copies = read_copies(sim, op->key, &arena);
-    if (copies.unreadable || typed->unreadable_at[op->key] >= op->began) {
-        struct sim_typed_set there = sim_typed_decode(typed, op->key, &copies.replicas);
+    bool is_corrupt = copies.unreadable || typed->unreadable_at[op->key] >= op->began;
+    if (is_corrupt || runs_a_removed_node(sim)) {
+        const struct gr_record *sound = is_corrupt ? &copies.replicas : &copies.all;
+        struct sim_typed_set there = sim_typed_decode(typed, op->key, sound);
         if (sim_typed_adds(op))
             excuse_write(sim, number, op->names & ~there.names[number], SIM_EXCUSED_DISK);
-        there = survivors(typed, op, &copies.replicas, &arena);
+        there = survivors(typed, op, sound, &arena);
         for (int i = 0; i < typed->count; i++)
             excuse_removal(sim, op, i, there.names[i], SIM_EXCUSED_DISK);
     }
