@@ -129,8 +129,8 @@ TABLE = [
     # Compiled tests.
     Row("unit/votes", "full", build="release"),
     Row("unit/lean", "full", packages="valgrind", build="release"),
-    Row("store/crash store/power unit/node unit/plan unit/flush unit/recovery unit/transfer unit/large_keys unit/large_types",
-        "full asan"),
+    Row("store/crash store/power unit/node unit/plan unit/flush unit/recovery unit/transfer unit/large_keys "
+        "unit/large_types", "full asan"),
     Row("store/* script/* unit/figure8", "short full asan"),
     Row("unit/* fuzz/*", "short asan logic"),
 

@@ -5,7 +5,7 @@
 //      value    format:u8 number:varint change...
 //      change   removed:u8 key:block [value:block]
 //
-//   journal-2  Opening a store replays the journal rows in the order of their numbers, which have
+//   journal-1  Opening a store replays the journal rows in the order of their numbers, which have
 //       no gaps. The latest journal value of a row wins, even over the row itself, which holds the
 //       same value or an earlier one.
 //

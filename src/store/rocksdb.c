@@ -7,20 +7,20 @@
 //      rocksdb_read.c         reads, snapshots and scans   redo_log.c       the log's files
 //      rocksdb_checkpoint.c   buffers into tables; recovery
 //
-//   rocksdb-2  RocksDB's own log, which a store has until its redo log begins, is replayed up to its first damage
+//   rocksdb-1  RocksDB's own log, which a store has until its redo log begins, is replayed up to its first damage
 //       (store-3). A log that ends early between two records is no damage to it, though a newer one
 //       follows: wal.h finds that out before, and the store is damaged then.
-//   rocksdb-3  `broken` is set once and never cleared: a log that failed is not trusted again,
+//   rocksdb-2  `broken` is set once and never cleared: a log that failed is not trusted again,
 //       because a kernel reports a lost write to one fsync only (store-5).
-//   rocksdb-5  RocksDB never opens a directory that holds the remains of a store; see dir.h.
-//   rocksdb-6  RocksDB never sees a range delete: it gets one delete for each key there is. Until
+//   rocksdb-3  RocksDB never opens a directory that holds the remains of a store; see dir.h.
+//   rocksdb-4  RocksDB never sees a range delete: it gets one delete for each key there is. Until
 //       8.5.2 a scan or a compaction that passes a range delete can lose a checksum error and go on
 //       as if the damaged keys were not there (facebook/rocksdb#11782, #11786). So apply reads the
 //       keys of a range, and costs what it removes. A scan would lose errors even so, wherever a
 //       table below level 0 begins with a damaged block: it stops between two tables to look for
 //       range deletes, and does not ask how the next one began. Hence new_reading: nobody looks for
 //       them.
-//   rocksdb-9  What fails in the background is found out by who looks, not only by the next write.
+//   rocksdb-5  What fails in the background is found out by who looks, not only by the next write.
 //       A compaction that finds no room is a passing error for RocksDB: it goes on taking writes,
 //       and fills what is left of the disk with tables that it cannot merge. Here the disk is full
 //       from then on.
@@ -146,13 +146,14 @@ static enum gr_err rocks_open(const char *dir, const struct gr_store_options *op
     gr_assert(pthread_mutex_init(&rocks->lock, NULL) == 0);
     gr_assert(pthread_cond_init(&rocks->changed, NULL) == 0);
     gr_assert(pthread_mutex_init(&rocks->trouble_lock, NULL) == 0);
-    rocks->dir = strcpy(gr_hook_memory(NULL, strlen(dir) + 1), dir);
+    size_t dir_bytes = strlen(dir) + 1;
+    rocks->dir = memcpy(gr_hook_memory(NULL, dir_bytes), dir, dir_bytes);
     gr_rocks_set_options(rocks, options);
     gr_rocks_writes_init(rocks);
     if (options->read_only)
         atomic_store(&rocks->broken, GR_ERR_INVALID);
 
-    uint64_t cut = options->damaged ? 0 : gr_wal_cut_short(dir); // rocksdb-2
+    uint64_t cut = options->damaged ? 0 : gr_wal_cut_short(dir); // rocksdb-1
     if (cut != 0) {
         snprintf(ret_why, why_size,
             "Cannot open the store in %s: corruption detected: write-ahead log %llu is "
@@ -185,7 +186,7 @@ static void rocks_close(struct gr_store *store)
 
 // ---- failures in the background ----------------------------------------------------------------
 
-// rocksdb-9: a write without any change is refused with what has gone wrong, if it is serious. If
+// rocksdb-5: a write without any change is refused with what has gone wrong, if it is serious. If
 // not, a compaction has found no room.
 static enum gr_err look_behind(struct gr_rocks *rocks)
 {

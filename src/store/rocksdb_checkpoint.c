@@ -293,7 +293,7 @@ static void end_generation(void *host)
     rocks->writes.logged_bytes = 0;
 }
 
-// journal-2. A writable store gets the rows in their places, and loses the journal.
+// journal-1. A writable store gets the rows in their places, and loses the journal.
 static enum gr_err take_journal(struct gr_rocks *rocks, const struct gr_store_options *options,
     const rocksdb_readoptions_t *once)
 {

@@ -3,7 +3,7 @@
 // A manual compaction is a blocking call, so it runs on its own thread, as does a change of the levels.
 // RocksDB divides it into
 // steps of max_compaction_bytes. Its failures are detected by the periodic check for background
-// errors (rocksdb-9).
+// errors (rocksdb-5).
 //
 // Owns: that thread and its key range.
 #include <stdatomic.h>

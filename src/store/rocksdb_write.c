@@ -92,7 +92,7 @@ static void add_put(struct gr_rocks_writes *writes, const struct gr_store_change
     gr_row_write(&writes->rows, row);
 }
 
-// rocksdb-6. Deletes the keys that the store has in the range, and those that the batch has put before it.
+// rocksdb-4. Deletes the keys that the store has in the range, and those that the batch has put before it.
 static enum gr_err add_range(
     struct gr_rocks *rocks, const struct gr_store_batch *batch, const struct gr_store_change *range)
 {
@@ -283,7 +283,7 @@ enum gr_err gr_rocks_sync_locked(struct gr_rocks *rocks, uint64_t *ret_number)
     return err;
 }
 
-// One at a time: after a failure the next sync of the same file may well succeed (rocksdb-3).
+// One at a time: after a failure the next sync of the same file may well succeed (rocksdb-2).
 enum gr_err gr_rocks_sync(struct gr_store *store, uint64_t *ret_number)
 {
     struct gr_rocks *rocks = (struct gr_rocks *)store;

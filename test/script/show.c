@@ -34,6 +34,13 @@ const char *show_type_name(enum gr_message_type type)
     return names[type];
 }
 
+static void show_ack(struct text *text, const struct gr_msg_ack *ack)
+{
+    text_add(text, "%s", ack->durable ? " durable" : "");
+    for (uint32_t i = 0; i < ack->further_count; i++)
+        text_add(text, " and #%llu", (unsigned long long)ack->further_list[i]);
+}
+
 static void show_answer(struct text *text, struct words *words, const struct gr_message *m)
 {
     text_add(text, " #%llu", (unsigned long long)m->id);
@@ -64,7 +71,7 @@ static void show_answer(struct text *text, struct words *words, const struct gr_
     if (m->status != GR_OK)
         return;
     if (m->type == GR_MSG_ACK)
-        text_add(text, "%s", m->ack.durable ? " durable" : "");
+        show_ack(text, &m->ack);
     else if (m->type == GR_MSG_PAGE)
         show_page(text, words, &m->page.keys);
     else if (m->type == GR_MSG_COUNTED)

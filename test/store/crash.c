@@ -251,7 +251,7 @@ static void test_refused_either(void **state)
     }
 }
 
-// rocksdb-2. A power cut leaves any beginning of RocksDB's log, a bad disk any byte of it: what is recovered is a
+// rocksdb-1. A power cut leaves any beginning of RocksDB's log, a bad disk any byte of it: what is recovered is a
 // prefix, and what is written after that stays.
 static void test_cut_log(void **state)
 {

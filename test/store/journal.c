@@ -1,4 +1,4 @@
-// The journal that releases up to 0.5.0 kept in RocksDB is replayed by every kind of opening (journal-2).
+// The journal that releases up to 0.5.0 kept in RocksDB is replayed by every kind of opening (journal-1).
 #include <rocksdb/c.h>
 #include <string.h>
 

@@ -3,7 +3,7 @@
 // (shell/storage/rows.h) must return the remaining rows.
 //
 // A scan moves from table to table in those levels, and RocksDB 7.8 can lose the error of the next
-// table's first block during that move (rocksdb-6).
+// table's first block during that move (rocksdb-4).
 #include <rocksdb/c.h>
 #include <stdio.h>
 #include <string.h>

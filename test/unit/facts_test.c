@@ -21,7 +21,8 @@ static struct gr_fact draw(struct gr_random *random, char *text, size_t size)
     enum gr_fact_kind kind = GR_FACT_CATALOG;
     while (kind == GR_FACT_CATALOG) // These merge instead (registry_test.c).
         kind = (enum gr_fact_kind)(1 + gr_random_below(random, GR_FACT_KINDS + 3));
-    return gr_fact_make(kind, gr_random_below(random, 5), 1 + gr_random_below(random, 6), gr_bytes(text, (size_t)length));
+    return gr_fact_make(kind, gr_random_below(random, 5), 1 + gr_random_below(random, 6),
+        gr_bytes(text, (size_t)length));
 }
 
 static uint32_t count_of(const struct gr_facts *facts)

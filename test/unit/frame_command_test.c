@@ -66,14 +66,17 @@ static void test_command_fields(void **state)
     CHECK_BYTE(m, VERB + 4, GR_EXPIRE_XX_LT, GR_EXPIRE_XX_LT + 1);
     command = valid(GR_COMMAND_LOCK);
     CHECK_BYTE(m, BEHIND, 1, 0); // the transaction
-    CHECK_BYTE(m, BEHIND + 9, 0x7e, 0x80);
+    assert_int_equal(patched(m, BEHIND + 9, 0xfe), GR_OK);
     command = valid(GR_COMMAND_COMMIT);
     CHECK_BYTE(m, BEHIND, 1, 0);
-    CHECK_BYTE(m, BEHIND + 11, 1, 2);
+    CHECK_BYTE(m, BEHIND + 11, 3, 4);
     struct gr_sibling sibling = {.dot = {{1, 1}, 1}};
     command.draft = (struct gr_record){.sibling = &sibling, .count = 1};
     assert_int_equal(patched(m, 0, 0), GR_OK);
-    sibling.bare = true;
+    sibling.bare = true; // kept_value-3
+    assert_int_equal(patched(m, 0, 0), GR_OK);
+    command.linearizable = true;
+    command.parts = 1;
     assert_int_equal(patched(m, 0, 0), GR_ERR_MALFORMED);
 }
 

@@ -113,7 +113,7 @@ static void ask_for_records(uint32_t partition)
     gr_storage_scan(storage, &effect);
 }
 
-// rocksdb-1: what waits for a slow engine is read from where it waits, the newest first; the rest
+// writes-1: what waits for a slow engine is read from where it waits, the newest first; the rest
 // from the store. Nobody is told that it is applied or durable, and a scan waits for it.
 static void test_a_slow_engine(void **state)
 {
@@ -168,7 +168,7 @@ static void test_an_empty_scan_waits_for_no_write(void **state)
     apply_fault = GR_OK;
 }
 
-// rocksdb-7: the node is told when it lasts, and when it is over.
+// writes-7: the node is told when it lasts, and when it is over.
 static void test_a_stall_that_lasts(void **state)
 {
     (void)state;
@@ -261,10 +261,10 @@ static void test_a_failed_apply(void **state)
     gr_storage_commit(storage);
     gr_log_level(GR_LOG_INFO);
     assert_int_equal(wait_type(GR_EVENT_STORE).status, GR_ERR_IO);
-    // rocksdb-4: the key whose batch is missing is mute, the other speaks.
+    // writes-4: the key whose batch is missing is mute, the other speaks.
     expect_no_read(1, GR_ERR_IO);
     expect_read(2, "1");
-    // rocksdb-3: nothing is applied later, even when the engine would.
+    // writes-3: nothing is applied later, even when the engine would.
     apply_fault = GR_OK;
     put("b", "2");
     read_key(3, "b");
@@ -339,7 +339,7 @@ static void test_space_comes_back(void **state)
     expect_read(4, "2");
 }
 
-// rocksdb-5: a write that waits for the interval is applied and told so; one that does not wait
+// writes-5: a write that waits for the interval is applied and told so; one that does not wait
 // takes it along. An interval that is over needs nobody.
 static void test_the_interval(void **state)
 {

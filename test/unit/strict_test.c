@@ -314,12 +314,12 @@ static void limits_a_write(void)
 // Removed members have no value, but their names are part of the write.
 static void limits_a_removal(void)
 {
-    enum { MEMBERS = 300 };
+    enum { JOBS = 300 };
     static uint8_t member[10000];
     struct gr_bytes word[] = {gr_bytes_text("ZADD"), gr_bytes_text("z"), gr_bytes_text("1"),
         gr_bytes(member, sizeof member)};
     trio_strict("*");
-    for (uint32_t i = 0; i < MEMBERS; i++) {
+    for (uint32_t i = 0; i < JOBS; i++) {
         memcpy(member, &i, sizeof i);
         trio_check(trio_ask_raw(B, word, 4).data[0] == ':', "a member is added");
     }
