@@ -86,6 +86,7 @@ static int extend(struct gr_redo_log *log, int index, uint64_t end)
         return 0;
     uint64_t wanted = in_blocks(end) + GR_MAX(GR_MIN(size, GROWTH_BYTES_MAX), FILE_BYTES_MIN);
     int error = 0;
+    size = GR_MAX(size, end - end % BLOCK); // A large frame fills the hole itself.
     for (; size < wanted && error == 0; size += sizeof zeros)
         error = write_all(log->file[index], zeros, GR_MIN(wanted - size, sizeof zeros), size);
     log->size[index] = wanted;

@@ -7,8 +7,8 @@
 //   rocksdb_write-1  A batch enters the buffer and `unsynced` under one lock, where it gets its number.
 //   rocksdb_write-2  An apply touches no file, unless it deletes a range. A disk that hangs thus holds up only the
 //       syncs, until both buffers are full.
-//   rocksdb_write-3  A batch belongs to one generation, which ends when its rows or its buffer reach generation_bytes.
-//       The next one begins only when the checkpoint before it is complete.
+//   rocksdb_write-3  A batch belongs to one generation, which ends when its rows reach generation_bytes, or its buffer half as much again.
+//       Both buffers together stay within twice that size. The next one begins only when the checkpoint before it is complete.
 //   rocksdb_write-4  While level 0 has more tables than it should, batches pass at a rate that falls to 0 with that
 //       number. RocksDB's own delays are off, because they would stop a checkpoint and then all writes at once.
 //   rocksdb_write-5  A value with an unchanged body is logged and stored as its header alone (split.c).
@@ -148,7 +148,10 @@ static int64_t now_ns(void)
 static bool is_full(const struct gr_rocks *rocks)
 {
     uint64_t limit = rocks->generation_bytes / (rocks->is_logged ? 1 : UNLOGGED_SHARE);
-    return GR_MAX(rocks->writes.logged_bytes, gr_write_buffer_bytes(rocks->active)) >= limit;
+    uint64_t memory = limit / 2 * 3; // A small row takes much more memory than log.
+    if (rocks->frozen != NULL)
+        memory = GR_MIN(memory, 2 * limit - GR_MIN(gr_write_buffer_bytes(rocks->frozen), memory));
+    return rocks->writes.logged_bytes >= limit || gr_write_buffer_bytes(rocks->active) >= memory;
 }
 
 void gr_rocks_freeze(struct gr_rocks *rocks)
