@@ -308,7 +308,7 @@ static void earn_credit(struct gr_node *node, const struct gr_keyop *op,
 {
     if (write->record == NULL || (op->kind != GR_KEYOP_PUT && op->kind != GR_KEYOP_DELTA))
         return;
-    gr_throttle_credit(&node->throttle, GR_WORK_REPAIR, GR_RECORD_COST);
+    gr_throttle_credit(&node->throttle, GR_WORK_REPAIR, 2 * GR_RECORD_COST);
     if (has_ttl)
         gr_throttle_credit(&node->throttle, GR_WORK_EXPIRY, 2 * GR_RECORD_COST / node->ring->n);
     if (write->leftover > 0)
