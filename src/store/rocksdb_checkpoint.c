@@ -196,6 +196,13 @@ static void *run(void *argument)
             pthread_cond_broadcast(&rocks->changed);
             continue;
         }
+        struct gr_write_buffer *active = rocks->active; // Only this thread would release it.
+        if (gr_write_buffer_is_crowded(active)) {       // write_buffer-4
+            pthread_mutex_unlock(&rocks->lock);
+            gr_write_buffer_sort_crowded(active);
+            pthread_mutex_lock(&rocks->lock);
+            continue;
+        }
         struct timespec until;
         clock_gettime(CLOCK_MONOTONIC, &until);
         until.tv_sec += IDLE_S;

@@ -220,6 +220,8 @@ enum gr_err gr_rocks_apply(
         pthread_mutex_lock(&rocks->lock); // rocksdb_write-1
         *ret_number = ++rocks->applied;
         gr_assert(gr_write_buffer_add(rocks->active, rows, rocks->applied));
+        if (gr_write_buffer_is_crowded(rocks->active))
+            pthread_cond_broadcast(&rocks->changed);
         writes->logged_bytes += rows.size;
         if (writes->unsynced.size == 0)
             swap(&writes->unsynced, &writes->rows);

@@ -7,6 +7,8 @@
 //   write_buffer-1  A value that a pinned batch shows is never overwritten. A later value becomes a new version.
 //   write_buffer-2  A header is merged with the value that the buffer has for its row. Otherwise it stays a header.
 //   write_buffer-3  The links of the trees belong to order_lock, and everything else to the caller's lock.
+//   write_buffer-4  A group with CROWDED_ROWS unsorted rows is sorted in the background. The first read of a large
+//       collection would otherwise wait for all its new elements.
 //
 // Owns: all rows and versions, in one arena. Limits: those of the caller.
 #include "store/write_buffer.h"
@@ -21,6 +23,7 @@ enum {
     GROUPS = 1024, // of a kind, by the next two bytes, which are a hash slot in most keys
     GROUP_SHIFT = 4,
     PREFETCHED_ROWS = 16,
+    CROWDED_ROWS = 4096,
 };
 
 struct version {
@@ -38,6 +41,7 @@ struct row {
 
 struct group {
     struct gr_tree_node *unsorted, *root;
+    uint32_t unsorted_count;
 };
 
 struct kind {
@@ -53,6 +57,7 @@ struct gr_write_buffer {
     struct gr_map rows;
     struct gr_arena arena;
     struct kind *kind[KINDS];
+    struct group *crowded; // write_buffer-4, or NULL
 };
 
 // ---- lists of rows ---------------------------------------------------------------------------
@@ -147,6 +152,8 @@ static struct row *new_row(struct gr_write_buffer *buffer, struct gr_bytes key, 
     gr_tree_node_init(&row->node, &buffer->rows, key, hash);
     row->node.child[0] = group->unsorted;
     group->unsorted = &row->node;
+    if (++group->unsorted_count >= CROWDED_ROWS)
+        buffer->crowded = group;
     (*kind)->used[at % GROUPS / 64] |= (uint64_t)1 << at % 64;
     return row;
 }
@@ -301,7 +308,36 @@ static struct group *seek_group(struct gr_buffer_cursor *cursor)
     return NULL;
 }
 
-// write_buffer-3. Fetches the next rows of one group, of which the batch may show none.
+// write_buffer-3. The caller has both locks, and keeps only order_lock. `group` may be NULL.
+static void sort_and_unlock(struct gr_write_buffer *buffer, struct group *group)
+{
+    struct gr_tree_node *unsorted = group != NULL ? group->unsorted : NULL;
+    if (group != NULL) {
+        group->unsorted = NULL;
+        group->unsorted_count = 0;
+    }
+    buffer->crowded = buffer->crowded == group ? NULL : buffer->crowded;
+    pthread_mutex_unlock(buffer->lock);
+    for (struct gr_tree_node *node = unsorted, *next; node != NULL; node = next) {
+        next = node->child[0];
+        gr_tree_insert(&group->root, node);
+    }
+}
+
+bool gr_write_buffer_is_crowded(const struct gr_write_buffer *buffer)
+{
+    return buffer->crowded != NULL;
+}
+
+void gr_write_buffer_sort_crowded(struct gr_write_buffer *buffer)
+{
+    pthread_mutex_lock(&buffer->order_lock);
+    pthread_mutex_lock(buffer->lock);
+    sort_and_unlock(buffer, buffer->crowded);
+    pthread_mutex_unlock(&buffer->order_lock);
+}
+
+// Fetches the next rows of one group, of which the batch may show none.
 static void refill(struct gr_buffer_cursor *cursor)
 {
     struct gr_write_buffer *buffer = cursor->buffer;
@@ -309,14 +345,7 @@ static void refill(struct gr_buffer_cursor *cursor)
     pthread_mutex_lock(&buffer->order_lock);
     pthread_mutex_lock(buffer->lock);
     struct group *group = seek_group(cursor);
-    struct gr_tree_node *unsorted = group != NULL ? group->unsorted : NULL;
-    if (group != NULL)
-        group->unsorted = NULL;
-    pthread_mutex_unlock(buffer->lock);
-    for (struct gr_tree_node *node = unsorted, *next; node != NULL; node = next) {
-        next = node->child[0];
-        gr_tree_insert(&group->root, node);
-    }
+    sort_and_unlock(buffer, group);
     if (group != NULL)
         collect(group->root, &found, true, true);
     pthread_mutex_unlock(&buffer->order_lock);

@@ -40,6 +40,11 @@ void gr_write_buffer_pin(struct gr_write_buffer *buffer, uint64_t number);
 bool gr_write_buffer_find(
     const struct gr_write_buffer *buffer, struct gr_bytes key, uint64_t number, struct gr_row *ret);
 
+// Many rows of one range wait to be sorted.
+bool gr_write_buffer_is_crowded(const struct gr_write_buffer *buffer);
+// Sorts those. The caller does not hold the lock.
+void gr_write_buffer_sort_crowded(struct gr_write_buffer *buffer);
+
 // Walks the rows of a pinned batch with from <= key < to. An empty `to` means to the end.
 enum { GR_CURSOR_ROWS = 32 };
 struct gr_buffer_cursor {

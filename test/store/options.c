@@ -190,6 +190,37 @@ static void test_narrow_levels_cannot_stop_writes(void **state)
     test_dir_remove();
 }
 
+// write_buffer-4. This test would otherwise hang.
+static void test_many_rows_of_one_range_are_sorted_unasked(void **state)
+{
+    (void)state;
+    test_dir_make();
+    struct gr_store *store = open_after_restarts(0);
+    struct gr_rocks *rocks = (struct gr_rocks *)store;
+    struct gr_store_batch *batch = gr_store_batch_new();
+    uint8_t key[KEY_BYTES];
+    for (uint32_t row = 0; row < 5000; row++)
+        gr_store_batch_put(batch, make_key(key, row), gr_bytes(NULL, 0));
+    (void)test_apply(store, batch);
+    for (bool is_crowded = true; is_crowded; sched_yield()) {
+        pthread_mutex_lock(&rocks->lock);
+        is_crowded = gr_write_buffer_is_crowded(rocks->active);
+        pthread_mutex_unlock(&rocks->lock);
+    }
+    struct gr_store_snapshot *snapshot = gr_store_snapshot_open(store);
+    struct gr_store_scan *scan =
+        gr_store_scan_open(store, snapshot, gr_bytes_text("k"), gr_bytes_text("l"));
+    uint32_t count = 0;
+    for (struct gr_bytes found, value; gr_store_scan_next(scan, &found, &value) == GR_OK;)
+        count++;
+    assert_int_equal(count, 5000);
+    gr_store_scan_close(scan);
+    gr_store_snapshot_close(store, snapshot);
+    gr_store_batch_free(batch);
+    gr_store_close(store);
+    test_dir_remove();
+}
+
 // Returns the number of threads with that name.
 static int check_priority(const char *name, int increment)
 {
@@ -232,6 +263,7 @@ int main(void)
         cmocka_unit_test(test_a_narrow_store_compacts_early),
         cmocka_unit_test(test_a_change_of_levels_blocks_no_write),
         cmocka_unit_test(test_narrow_levels_cannot_stop_writes),
+        cmocka_unit_test(test_many_rows_of_one_range_are_sorted_unasked),
         cmocka_unit_test(test_priority_of_the_replay_is_not_inherited)};
     return cmocka_run_group_tests_name("options", tests, NULL, NULL);
 }
