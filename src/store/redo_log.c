@@ -147,6 +147,16 @@ int gr_redo_write(struct gr_redo_log *log, struct gr_bytes rows, bool ends)
     return error != 0 ? error : sync_file(log->file[index]);
 }
 
+// The caller syncs the file.
+static int shorten(struct gr_redo_log *log, int index, uint64_t bytes_max)
+{
+    bytes_max = GR_MAX(in_blocks(bytes_max), (uint64_t)FILE_BYTES_MIN);
+    if (log->size[index] <= bytes_max)
+        return 0;
+    log->size[index] = bytes_max;
+    return ftruncate(log->file[index], (off_t)bytes_max) == 0 ? 0 : errno;
+}
+
 // redo_log-6.
 int gr_redo_prepare(struct gr_redo_log *log, uint64_t generation, uint64_t bytes_max)
 {
@@ -155,12 +165,16 @@ int gr_redo_prepare(struct gr_redo_log *log, uint64_t generation, uint64_t bytes
     put_first_frame(log, generation, block);
     int error = extend(log, index, BLOCK);
     error = error != 0 ? error : write_all(log->file[index], block, BLOCK, 0);
-    bytes_max = GR_MAX(in_blocks(bytes_max), (uint64_t)FILE_BYTES_MIN);
-    if (error == 0 && log->size[index] > bytes_max) {
-        error = ftruncate(log->file[index], (off_t)bytes_max) == 0 ? 0 : errno;
-        log->size[index] = bytes_max;
-    }
+    error = error != 0 ? error : shorten(log, index, bytes_max);
     return error != 0 ? error : sync_file(log->file[index]);
+}
+
+int gr_redo_shorten(struct gr_redo_log *log)
+{
+    int index = (int)(log->generation % 2);
+    int error = shorten(log, index, log->end + FILE_BYTES_MIN); // redo_log-5
+    error = error != 0 ? error : sync_file(log->file[index]);
+    return error != 0 ? error : gr_redo_prepare(log, log->generation + 1, 0);
 }
 
 static void init(struct gr_redo_log *log, uint64_t salt)

@@ -31,6 +31,8 @@ int gr_redo_create(struct gr_redo_log *log, const char *dir, uint64_t salt, uint
 int gr_redo_write(struct gr_redo_log *log, struct gr_bytes rows, bool ends);
 // Gives the file of generation - 2 to that generation, and shortens it to about `bytes_max`.
 int gr_redo_prepare(struct gr_redo_log *log, uint64_t generation, uint64_t bytes_max);
+// Returns the unused space of both files. The other file must be prepared.
+int gr_redo_shorten(struct gr_redo_log *log);
 void gr_redo_close(struct gr_redo_log *log);
 
 struct gr_redo_replay {

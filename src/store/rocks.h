@@ -125,6 +125,8 @@ enum gr_err gr_rocks_log_result(struct gr_rocks *rocks, int error);
 void gr_rocks_checkpoints_stop(struct gr_rocks *rocks);
 // Waits until RocksDB has all batches so far.
 enum gr_err gr_rocks_drain(struct gr_rocks *rocks);
+// Returns the unused space of the redo log. A failure breaks the store.
+void gr_rocks_shorten_log(struct gr_rocks *rocks);
 // Writes a list of struct gr_row to RocksDB and to its log, and syncs that.
 enum gr_err gr_rocks_write_rows(struct gr_rocks *rocks, struct gr_bytes rows);
 bool gr_rocks_is_own_key(struct gr_bytes key);

@@ -252,16 +252,41 @@ void gr_rocks_begin_log(struct gr_store *store)
     pthread_mutex_unlock(&rocks->lock);
 }
 
+// Waits for the present checkpoint, and prevents the next. False: the thread has stopped.
+static bool pause_checkpoints(struct gr_rocks *rocks)
+{
+    pthread_mutex_lock(&rocks->lock);
+    bool pauses = await_idle(rocks);
+    rocks->may_freeze &= !pauses;
+    pthread_mutex_unlock(&rocks->lock);
+    return pauses;
+}
+
+static void resume_checkpoints(struct gr_rocks *rocks)
+{
+    pthread_mutex_lock(&rocks->lock);
+    rocks->may_freeze = true;
+    pthread_cond_broadcast(&rocks->changed);
+    pthread_mutex_unlock(&rocks->lock);
+}
+
+void gr_rocks_shorten_log(struct gr_rocks *rocks)
+{
+    if (!pause_checkpoints(rocks))
+        return;
+    pthread_mutex_lock(&rocks->sync_lock);
+    if (rocks->is_logged && atomic_load(&rocks->broken) == GR_OK)
+        (void)gr_rocks_log_result(rocks, gr_redo_shorten(&rocks->log));
+    pthread_mutex_unlock(&rocks->sync_lock);
+    resume_checkpoints(rocks);
+}
+
 // The copy has the tables as of one checkpoint, and an empty log.
 enum gr_err gr_rocks_copy(struct gr_store *store, const char *dir)
 {
     struct gr_rocks *rocks = (struct gr_rocks *)store;
     enum gr_err err = gr_rocks_drain(rocks);
-    pthread_mutex_lock(&rocks->lock);
-    bool holds = err == GR_OK && await_idle(rocks);
-    rocks->may_freeze &= !holds;
-    pthread_mutex_unlock(&rocks->lock);
-    if (!holds)
+    if (err != GR_OK || !pause_checkpoints(rocks))
         return (enum gr_err)atomic_load(&rocks->broken);
     char *status = NULL;
     rocksdb_checkpoint_t *copy = rocksdb_checkpoint_object_create(rocks->db, &status);
@@ -276,10 +301,7 @@ enum gr_err gr_rocks_copy(struct gr_store *store, const char *dir)
         err = GR_ERR_IO;
     }
     gr_redo_close(&log);
-    pthread_mutex_lock(&rocks->lock);
-    rocks->may_freeze = true;
-    pthread_cond_broadcast(&rocks->changed);
-    pthread_mutex_unlock(&rocks->lock);
+    resume_checkpoints(rocks);
     return err;
 }
 

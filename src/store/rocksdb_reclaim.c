@@ -16,6 +16,7 @@ static void *compact(void *arg)
     struct gr_bytes from = rocks->reclaim_from, to = rocks->reclaim_to;
     if (gr_rocks_drain(rocks) != GR_OK) // The deletes may be in the write buffer.
         return NULL;
+    gr_rocks_shorten_log(rocks);
     rocksdb_compactoptions_t *options = rocksdb_compactoptions_create();
     rocksdb_compactoptions_set_exclusive_manual_compaction(options, 0);
     // With a compaction filter, the default would rewrite the last level a second time.

@@ -221,6 +221,23 @@ static void test_many_rows_of_one_range_are_sorted_unasked(void **state)
     test_dir_remove();
 }
 
+static void test_reclaiming_shortens_the_log(void **state)
+{
+    (void)state;
+    test_dir_make();
+    struct gr_store *store = open_after_restarts(0);
+    const uint64_t *size = ((struct gr_rocks *)store)->log.size;
+    write_rows(store);
+    (void)test_sync(store);
+    assert_true(size[0] + size[1] > ROWS * VALUE_BYTES);
+    gr_store_reclaim(store, gr_bytes_text("k"), gr_bytes_text("l"));
+    while (gr_store_is_reclaiming(store))
+        sched_yield();
+    assert_true(size[0] + size[1] < ROWS * VALUE_BYTES / 10);
+    gr_store_close(store);
+    test_dir_remove();
+}
+
 // Returns the number of threads with that name.
 static int check_priority(const char *name, int increment)
 {
@@ -264,6 +281,7 @@ int main(void)
         cmocka_unit_test(test_a_change_of_levels_blocks_no_write),
         cmocka_unit_test(test_narrow_levels_cannot_stop_writes),
         cmocka_unit_test(test_many_rows_of_one_range_are_sorted_unasked),
+        cmocka_unit_test(test_reclaiming_shortens_the_log),
         cmocka_unit_test(test_priority_of_the_replay_is_not_inherited)};
     return cmocka_run_group_tests_name("options", tests, NULL, NULL);
 }

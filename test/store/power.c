@@ -107,6 +107,7 @@ static void test_power_failures(void **state)
         struct gr_store *store = test_open(&gr_store_rocksdb, dir, SMALL_BUFFER);
         acknowledged = numbered_last(store); // A read may have shown them.
         assert_int_equal(write_batches(store, test_random(&random)), GR_OK);
+        gr_rocks_shorten_log((struct gr_rocks *)store);
         assert_int_equal(gr_rocks_drain((struct gr_rocks *)store), GR_OK);
         generation = ((struct gr_rocks *)store)->log.generation;
         gr_store_close(store);
