@@ -22,7 +22,7 @@ static bool read_number(struct gr_bytes text, int64_t *ret_number)
     return true;
 }
 
-// The size of the array reply at `data`, whose elements are bulk strings or nil. 0: it is not
+// The size of the array reply at `data`, whose elements are bulk strings, nil or such arrays. 0: it is not
 // complete. -1: it is something else.
 static ssize_t array_bytes(const uint8_t *data, size_t size)
 {
@@ -32,8 +32,8 @@ static ssize_t array_bytes(const uint8_t *data, size_t size)
         if (end == NULL)
             return 0;
         long number = strtol((const char *)data + at + 1, NULL, 10);
-        bool is_head = at == 0;
-        if (data[at] != (is_head ? '*' : '$') || number > INT32_MAX)
+        bool is_head = data[at] == '*';
+        if ((!is_head && data[at] != '$') || number > INT32_MAX)
             return -1;
         at = (size_t)(end - data) + 1;
         if (is_head)
