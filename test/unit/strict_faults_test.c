@@ -83,6 +83,20 @@ static void repeats_a_write_ever_less_often(void)
     trio_expect(A, "", "OK");
 }
 
+// term-9.
+static void ends_a_term_that_settles_nothing(void)
+{
+    begin();
+    trio_drop(GR_MSG_ACK, true);
+    trio_begin(A, "SET k 2");
+    trio_pass(1);
+    trio_cut(A);
+    int64_t began_ms = trio_ms();
+    trio_expect(A, "", "-INCOMPLETE");
+    trio_check(trio_ms() - began_ms < 4500, "it ends after two timeouts, between two repetitions");
+    trio_drop(GR_MSG_ACK, false);
+}
+
 static bool delay_proposals(int from, int to, const struct gr_message *message, size_t bytes)
 {
     (void)from, (void)to, (void)bytes;
@@ -601,6 +615,7 @@ int main(void)
         {"a write waits for the voters' disks", waits_for_the_disks, 2,
             {GR_CANARY_STRICT_VOTE_UNSYNCED, GR_CANARY_STRICT_APPLIED_EARLY}},
         {"a write is repeated ever less often", repeats_a_write_ever_less_often, 2, {0}},
+        {"a term that settles nothing ends", ends_a_term_that_settles_nothing, 2, {0}},
         {"an adopted write is chosen again", chooses_again_what_it_adopts, 2, {0}},
         {"a proposed command never runs again", never_repeats_a_proposal, 2,
             {GR_CANARY_STRICT_PROPOSAL_REPEATED}},

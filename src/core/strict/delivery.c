@@ -220,7 +220,8 @@ void gr_delivery_go_on(struct gr_node *node, struct gr_term *term)
         if (is_done(node, delivery))
             continue;
         settled = GR_MIN(settled, delivery->write.number - 1);
-        gr_strict_wake_at(node, &term->timer, delivery->resend_at.ns);
+        gr_strict_wake_at(node, &term->timer, // also for term-9
+            GR_MIN(delivery->resend_at.ns, node->now.ns + node->config.failover_timeout.ns));
     }
     if (settled <= term->settled)
         return;
