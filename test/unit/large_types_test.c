@@ -284,6 +284,18 @@ static void lrem_reads_only_near_its_end(void)
     trio_everywhere("LLEN l", "2996");
 }
 
+// edit-4. The match is beyond the first step.
+static void lrem_searches_a_whole_list_at_once(void)
+{
+    for (int i = 0; i < 40; i += 4)
+        (void)trio_ask(A, "RPUSH l e%d e%d e%d e%d", i, i + 1, i + 2, i + 3);
+    trio_expect(B, "LREM l 1 e30", "1");
+    trio_expect(B, "MULTI", "OK");
+    queue(B, "LREM l 1 e31");
+    queue(B, "LLEN l");
+    trio_expect(B, "EXEC", "[1 38]");
+}
+
 int main(void)
 {
     static const struct trio_story stories[] = {
@@ -302,6 +314,7 @@ int main(void)
             {0}},
         {"a whole key is sorted", whole_key_is_sorted, 2, {0}},
         {"LREM reads only near its end", lrem_reads_only_near_its_end, 2, {0}},
+        {"LREM searches a whole list at once", lrem_searches_a_whole_list_at_once, 2, {0}},
         {"pops share their reads", pops_share_reads, 2, {0}},
     };
     return trio_tell(stories, GR_COUNT(stories));

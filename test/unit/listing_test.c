@@ -1,4 +1,5 @@
 // Tests of key listings that the replicas filter and summarize, on three nodes.
+#include <stdio.h>
 #include <string.h>
 
 #include "base/random.h"
@@ -177,6 +178,25 @@ static void a_larger_quorum_reads_all_pages(void)
     trio_expect(A, "KEYS *", "[]");
 }
 
+// keys-8. One page has strings that the other lacks, before the summary that they share.
+static void summaries_are_compared_across_other_keys(void)
+{
+    use_rows();
+    trio_expect(A, "SADD {k}s x y", "2");
+    trio_mend();
+    trio_cut(C);
+    for (int key = 0; key < 8; key++) {
+        char command[32];
+        (void)snprintf(command, sizeof command, "SET {k}%d x", key);
+        alone(key % 2, command, "OK");
+    }
+    trio_props("default", "r", "2");
+    trio_drop(GR_MSG_PROBE, true);
+    trio_drop(GR_MSG_DELTA, true);
+    trio_link(A, B, true);
+    trio_check(strlen(trio_ask(A, "KEYS *")) == 9 * sizeof "{k}s" + 1, "all nine keys are listed");
+}
+
 int main(void)
 {
     static const struct trio_story story[] = {
@@ -188,6 +208,8 @@ int main(void)
         {"listings agree with reads", listings_agree_with_reads, 1, {0}},
         {"equal replicas send no keys", equal_replicas_send_no_keys, 2, {0}},
         {"a larger quorum reads all pages", a_larger_quorum_reads_all_pages, 1, {0}},
+        {"summaries are compared across other keys", summaries_are_compared_across_other_keys, 1,
+            {0}},
         {"a summary has the TTL", a_summary_has_the_ttl, 2, {0}},
         {"a flushed set is not listed", a_flushed_set_is_not_listed, 2, {0}},
     };

@@ -95,6 +95,7 @@ unit_tests = [
     ['storage_pages', gr_shell_dep],
     ['minimise', sim_plan_dep],
     ['pool', sim_plan_dep],
+    ['acks', trio_dep],
     ['claim', trio_dep],
     ['command', trio_dep],
     ['default_ttl', trio_dep],

@@ -141,6 +141,15 @@ static void a_block_with_two_keys_commits_both(void)
     trio_everywhere("GET k", LONG_VALUE);
 }
 
+static void a_block_replaces_the_kept_value(void)
+{
+    begin_block();
+    queue(B, "SET k other KEEPTTL");
+    trio_expect(B, "EXEC", "[1 1 OK]");
+    for (int node = A; node < TRIO; node++)
+        expect_stored(node, "other");
+}
+
 int main(void)
 {
     static const struct trio_story story[] = {
@@ -153,6 +162,7 @@ int main(void)
         {"a paged key is replaced", a_paged_key_is_replaced, 2, {0}},
         {"a block sends no value", a_block_sends_no_value, 2, {0}},
         {"a later step loads the value", a_later_step_loads_the_value, 2, {0}},
+        {"a block replaces the kept value", a_block_replaces_the_kept_value, 2, {0}},
         {"a block with two keys commits both", a_block_with_two_keys_commits_both, 2, {0}},
     };
     return trio_tell(story, GR_COUNT(story));
