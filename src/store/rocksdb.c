@@ -18,8 +18,8 @@
 //       as if the damaged keys were not there (facebook/rocksdb#11782, #11786). So apply reads the
 //       keys of a range, and costs what it removes. A scan would lose errors even so, wherever a
 //       table below level 0 begins with a damaged block: it stops between two tables to look for
-//       range deletes, and does not ask how the next one began. Hence new_reading: nobody looks for
-//       them.
+//       range deletes, and does not ask how the next one began. gr_rocks_reading therefore makes
+//       all reads ignore range deletes.
 //   rocksdb-5  What fails in the background is found out by who looks, not only by the next write.
 //       A compaction that finds no room is a passing error for RocksDB: it goes on taking writes,
 //       and fills what is left of the disk with tables that it cannot merge. Here the disk is full

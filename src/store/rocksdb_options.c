@@ -37,7 +37,7 @@ void gr_rocks_silence(rocksdb_options_t *options)
     rocksdb_options_set_info_log_level(options, LOG_LEVEL_HEADER);
 }
 
-// What every read and every iterator goes by (rocksdb-4).
+// The options of all reads and iterators (rocksdb-4).
 rocksdb_readoptions_t *gr_rocks_reading(void)
 {
     rocksdb_readoptions_t *read = rocksdb_readoptions_create();
