@@ -26,7 +26,8 @@ static const struct lean_workload workloads[] = {
     {"incr-hot", "INCR,hot", "INCR,hot", 1, sizeof ":1001\r\n" - 1, true},
     {"cart-add", CART, "HINCRBY,h:@,f3,1", 1, DIGIT, false},
     {"cart-read", CART, "HGETALL,h:@", 1, 5 + 10 * (8 + 7), false},
-    {"limiter", NULL, "EVAL,LIMITER,1,l:@", 1, DIGIT, false},
+    // Each partition elects its coordinator once, which is no cost of an operation.
+    {"limiter", "DEL,none:@", "EVAL,LIMITER,1,l:@", 1, DIGIT, false},
     {"hset10", "HSET,h:%,f:@,#", "HSET,h:%,f:@,#", 1, DIGIT, false},
     {"hset1000", "HSET,h:00010,f:@,#", "HSET,h:00010,f:@,#", 1, DIGIT, false},
 };

@@ -13,8 +13,11 @@ WEEK_S = 7 * 24 * 3600
 
 
 def put_in(store: Any, user: str, good: str, count: int = 1) -> None:
-    store.hincrby(f"cart:{user}", good, count)
-    store.expire(f"cart:{user}", WEEK_S)
+    """An increment needs an owner of the key, unless its transaction sets a TTL."""
+    with store.pipeline(transaction=True) as block:
+        block.hincrby(f"cart:{user}", good, count)
+        block.expire(f"cart:{user}", WEEK_S)
+        block.execute()
 
 
 def take_out(store: Any, user: str, good: str) -> None:

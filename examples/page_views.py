@@ -22,7 +22,7 @@ def ask(stores: list[Any], *words: str) -> Any:
 
 
 def view(stores: list[Any], page: str) -> int:
-    """Raises if the node that gave the ticket was lost with it: then the view counts once or not at all."""
+    """Any node accepts the token. Raises if no majority of the key's owners answers; the view counts at most once."""
     ticket = ask(stores, "GR.TICKET", f"views:{page}")
     return int(ask(stores, "GR.INCR", f"views:{page}", "ID", ticket))
 

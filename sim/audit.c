@@ -229,8 +229,19 @@ static bool has_open_request(const struct sim *sim, int node)
     return false;
 }
 
+// Likewise, for a client of strings.
+static bool is_waiting(const struct sim *sim, int client)
+{
+    int number = sim->clients.client[client].waits_for;
+    return number >= 0 &&
+           sim->now - sim->oracle.op[number].issued_ns < (int64_t)MS * 1000 * SIM_OPEN_S_MAX;
+}
+
 void sim_audit(struct sim *sim)
 {
+    for (int c = 0; c < sim->clients.count; c++)
+        while (is_waiting(sim, c) && !sim->oracle.failed)
+            sim_run_until(sim, sim->now + 1000 * (int64_t)MS);
     sim_audit_rings(sim);
     audit_hints(sim);
     if (sim->plan.minutes)
@@ -263,8 +274,9 @@ void sim_audit(struct sim *sim)
         while (has_open_request(sim, n) && !sim->oracle.failed)
             sim_run_until(sim, sim->now + 1000 * (int64_t)MS);
         struct gr_node_stats stats = gr_node_stats(sim->node[n].node);
-        // Expiry may be clearing a paged key, which takes several round trips and two syncs.
-        int most_ms = 500 + 2 * (int)sim->plan.sync_us_max / 1000;
+        // Expiry may be clearing a paged key, which takes several round trips and two syncs. A voter that has
+        // missed a trim keeps its pending writes until it starts a term (upkeep-1).
+        int most_ms = 20000 + 2 * (int)sim->plan.sync_us_max / 1000;
         for (int ms = 0; ms < most_ms && !is_idle(&stats); ms++) {
             sim_run_until(sim, sim->now + MS);
             stats = gr_node_stats(sim->node[n].node);

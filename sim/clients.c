@@ -151,6 +151,7 @@ void sim_clients_act(struct sim_clients *clients, int c)
     client->waits_for = number;
     struct sim_op *op = &clients->oracle->op[number];
     op->node = node;
+    op->may_be_conditional = kind == SIM_SET_OLD || kind == SIM_EXPIRE; // classes-2
     op->may_degrade = kind == SIM_EXPIRE || kind == SIM_DEL ||
                       (kind == SIM_SET_OLD && sim_is_available(clients->sim));
     sim_progress_begin(clients->sim, op);

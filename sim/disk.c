@@ -587,7 +587,7 @@ void sim_disk_sums(
             &sums->leaf[gr_merkle_leaf(ring, partition, gr_cursor_of(at->key.slot, at->key.hash))];
         *leaf = gr_sum_add(*leaf, gr_merkle_hash(&arena, &at->key, &at->record));
         *leaf = gr_sum_add(*leaf, gr_pages_sum(&at->record));
-        sums->count += gr_value_exists(&at->record);
+        sums->count += gr_keyspace_has(at->key.bucket, &at->record);
         sums->leftover += gr_folder_has_context(&at->record);
     }
     gr_arena_deinit(&arena);

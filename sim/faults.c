@@ -365,7 +365,8 @@ void sim_heal_core(struct sim *sim, unsigned core)
 void sim_heal(struct sim *sim)
 {
     sim->quiet = true;
-    sim->going[0].on &= sim->scenario != SIM_SCENARIO_HANDOVER;
+    sim->going[0].on &=
+        sim->scenario != SIM_SCENARIO_HANDOVER && sim->scenario != SIM_SCENARIO_SITES;
     for (int i = 0; i < sim->plan.action_count; i++)
         sim_fault_end(sim, i);
     sim_heal_core(sim, (1u << sim->node_count) - 1);

@@ -19,6 +19,7 @@
 // run is made of can be edited: --without and --with classes of fault, --nodes, --clients, --keys,
 // --ops, --until-ms, --no-liveness, --actions. --transactions plays only the transaction scenario
 // of each seed (transactions.h). --strict plays the workload of strict keys instead (strict.h).
+// --conditional plays that workload with conditional commands on ordinary keys.
 #include <stdlib.h>
 #include <string.h>
 
@@ -54,7 +55,8 @@ static int usage(const char *wrong)
         "       gramme-sim --overload [--seed N] [--tap]\n"
         "       gramme-sim --crowd [--seed N] [--members N] [--minutes N] [--tap]\n"
         "EDIT:  --without CLASS,... --with CLASS,... --nodes N --clients N --keys N --ops N\n"
-        "       --until-ms N --no-liveness --transactions --strict --actions CLASS.N,...\n"
+        "       --until-ms N --no-liveness --transactions --strict --conditional\n"
+        "       --actions CLASS.N,...\n"
         "CLASS:",
         wrong);
     for (int fault = 0; fault < SIM_FAULT_COUNT; fault++)
@@ -101,6 +103,7 @@ static bool flag(struct command *command, const char *name)
         {"--crowd", &command->crowd},
         {"--transactions", &command->run.edit.transactions},
         {"--strict", &command->run.edit.strict},
+        {"--conditional", &command->run.edit.conditional},
         {"--no-liveness", &command->run.edit.no_liveness},
     };
     for (size_t i = 0; i < GR_COUNT(flags); i++)
@@ -223,6 +226,7 @@ int main(int argc, char **argv)
             return usage(argv[i]);
         i++;
     }
+    command.run.edit.strict |= command.run.edit.conditional;
     if (command.record || command.canaries || command.rare_probes)
         return play_recorded(&command);
     if (command.file != NULL)

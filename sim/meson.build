@@ -1,6 +1,7 @@
 # The core in an invented world. Of the store only the memory engine is used, which tools/check holds
 # to store/store.h.
 sim_sources = files(
+    'agreed.c',
     'audit.c',
     'clients.c',
     'clocks.c',
@@ -33,10 +34,12 @@ sim_sources = files(
     'staleness.c',
     'strict_ambush.c',
     'strict_clients.c',
+    'strict_conditional.c',
     'strict_history.c',
     'strict_host.c',
     'strict_model.c',
     'strict_run.c',
+    'strict_shared.c',
     'strict_voters.c',
     'transactions.c',
     'transactions_oracle.c',
@@ -99,6 +102,14 @@ test(
     'sim strict',
     sim_exe,
     args: [seed_args, '--strict', '--first', '1', '--seeds', random_seeds],
+    suite: 'sim',
+    protocol: 'tap',
+    timeout: 300,
+)
+test(
+    'sim conditional',
+    sim_exe,
+    args: [seed_args, '--conditional', '--first', '1', '--seeds', random_seeds],
     suite: 'sim',
     protocol: 'tap',
     timeout: 300,

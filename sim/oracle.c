@@ -36,6 +36,8 @@
 //   oracle-13  A put or a delete with a context replaces exactly what that context covers.
 //   oracle-14  A get without a context shows each write of oracle-3 unless something replaced it. It
 //       shows nothing that such a write replaced, and no expiry time that such a write changed.
+//   oracle-15  A logout is not undone. A state that covers an acknowledged, degraded DEL has no live winner
+//       from before that DEL began, until another write has replaced the DEL.
 //
 // In the modes that do not wait for the disk (§6.1) a node that acknowledged may crash before its
 // sync, and lose a write or a hint of it. Then oracle-3 holds as far as those owners that held the
@@ -227,6 +229,23 @@ static void check_missing(
         claim->where, key, write->op);
 }
 
+// oracle-15. `latest` are the covered writes that nothing has replaced.
+static void check_returned(struct sim_oracle *oracle, const struct claim *claim, int key,
+    const struct gr_record *record, const struct sim_set *latest)
+{
+    const struct sim_history *history = &oracle->history[key];
+    const struct gr_sibling *winner = gr_record_winner(record);
+    if (winner == NULL || gr_sibling_due(winner, sim_wall(oracle->sim)))
+        return;
+    for (int i = 0; i < history->count; i++) {
+        const struct sim_op *op = &oracle->op[history->write[i]->op];
+        if (gr_hybrid_ms(winner->origin.time) < op->hides_ms && set_has(latest, i) &&
+            !op->excused && !sim_oracle_saw_repair(oracle, op) && !may_be_wrong(oracle, claim, key))
+            sim_oracle_fail(oracle, "%s: key %d has returned after the degraded delete %d",
+                claim->where, key, history->write[i]->op);
+    }
+}
+
 // oracle-1 and oracle-2 of a filled record or an answer.
 static void check_claim(
     struct sim_oracle *oracle, const struct claim *claim, int key, const struct gr_record *record)
@@ -244,9 +263,10 @@ static void check_claim(
         set_add(&shown, write);
         set_join(&past, &history->write[write]->past, words);
     }
+    struct sim_set latest = {0};
     for (int word = 0; word < words; word++) {
-        uint64_t missing = covered.word[word] & ~shown.word[word] & ~past.word[word] &
-                           ~may.word[word] & ~history->removes.word[word];
+        latest.word[word] = covered.word[word] & ~past.word[word] & ~may.word[word];
+        uint64_t missing = latest.word[word] & ~shown.word[word] & ~history->removes.word[word];
         uint64_t back = shown.word[word] & past.word[word];
         for (; missing != 0; missing &= missing - 1) {
             int number = word * 64 + __builtin_ctzll(missing);
@@ -265,6 +285,7 @@ static void check_claim(
                     claim->where, key, history->write[number]->op);
         }
     }
+    check_returned(oracle, claim, key, record, &latest);
 }
 
 static bool is_read_where_run(enum sim_op_kind kind)
@@ -590,6 +611,10 @@ void sim_oracle_result(struct sim_oracle *oracle, int number, const struct gr_re
     op->replied = true;
     op->outcome = result->outcome;
     op->ended = sim_order(oracle->sim);
+    if (op->kind == SIM_DEL && result->outcome == GR_DONE && result->degraded &&
+        !sim_plan_has(sim_plan_of(oracle->sim), SIM_VERSIONS))
+        op->hides_ms = sim_wall(oracle->sim).ms - sim_skew_ms_max(oracle->sim) - 1 -
+                       (sim_now(oracle->sim).ns - op->issued_ns) / gr_span_ms(1).ns;
     // What a node that stands in has, a get of owners need not meet. Where none can stand in, the
     // request's own R and W are what counts, whatever the result says.
     bool strict = sim_node_count(oracle->sim) == sim_n_least(oracle->sim, op->first_ring);

@@ -59,8 +59,13 @@ static void build_nodes(struct sim *sim)
         host->config.self = (uint16_t)i;
         host->config.ring = &sim->rings[0].ring;
         host->config.newcomer = true;
-        host->config.r = host->config.w = (uint8_t)(sim->ring.n / 2 + 1);
+        host->config.r = host->config.w =
+            sim->transactions.is_local ? GR_QUORUM_LOCAL : (uint8_t)(sim->ring.n / 2 + 1);
         host->config.canary = sim->options->canary;
+        // Claims order the commands until the switchover.
+        host->config.skips_terms = sim->scenario != SIM_SCENARIO_NONE && sim->plan.seed % 32 == 26;
+        host->config.groups_commands =
+            sim->strict.is_conditional; // The other oracles need a dot for each command.
         host->config.is_available = sim_is_available(sim);
         host->config.cache_bytes_max = caches[gr_random_below(&random, 3)];
         uint64_t turn = sim->plan.seed / 2 + (uint64_t)i;
@@ -75,7 +80,6 @@ static void build_nodes(struct sim *sim)
             host->config.stage_bytes = turn % 3 == 0 ? host->config.stage_bytes : 1;
             host->config.trim_bytes = 1 + turn % 4 * 150;
         }
-        host->config.reads_to_share = (uint8_t)(turn % 3);
         host->config.durability = sim->plan.durability;
         host->config.background.target = gr_span_ms(400); // the network's delays are no load
         if (sim->plan.slow && i % 2 == 0)

@@ -335,7 +335,7 @@ void sim_edit_print(const struct sim_edit *edit, char *text, size_t size)
     if (edit->transactions)
         say(&words, " --transactions");
     if (edit->strict)
-        say(&words, " --strict");
+        say(&words, edit->conditional ? " --conditional" : " --strict");
     if (edit->some)
         say_actions(&words, edit);
 }

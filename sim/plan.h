@@ -79,6 +79,7 @@ struct sim_edit {
     bool no_liveness;               // straight on to the quiet phase
     bool transactions;              // only the transaction scenario
     bool strict;                    // the strict workload instead of the others
+    bool conditional;               // with `strict`: its keys are ordinary
     bool some;                      // of the actions, only those in `only`:
     uint32_t only[SIM_FAULT_COUNT]; // bits of numbers, per class
 };

@@ -6,7 +6,8 @@
 //
 //   progress-1  A read needs R reachable voters. A write needs W reachable members, owners or not. A
 //       command needs both, unless it only adds (decide-4). A quorum by site needs those sites' owners.
-//       An idempotent increment needs the incarnation that issued its token.
+//       An increment or a push needs one voter, unless the cluster has conditional = available (degraded-4).
+//       An idempotent increment needs a majority of the voters, or in protocol 8 the issuer of its token.
 //   progress-2  A strict read may be STALE unless every owner is reachable and known to be the only
 //       holders (get_bounded-3).
 //   progress-3  A command may be indeterminate if it was sent to a coordinator that was not reachable
@@ -24,7 +25,7 @@
 //   progress-8  A request that may use a degraded read needs one voter, and a fallback node for each
 //       further one. Its node must have known throughout that the other owners were unreachable.
 //       An owner at another site can replace the fallback node (get_degraded-6). A command may be refused if the
-//       read finds nothing, unless the cluster has conditional = available (degraded-2).
+//       read finds nothing, unless it writes a marker or the cluster has conditional = available (degraded-2).
 //   progress-9  No other request is degraded, and none that has a quorum without it.
 //   progress-10  A write that is acknowledged before failover_timeout is on W hosts, if its reachable
 //       owners and fallback nodes are on that many (put_spread-1).
@@ -32,6 +33,9 @@
 //       stores that many values outside the context.
 //   progress-12  Rules 3 and 7 excuse nothing beside a lone slow node, once its peers have had time to demote it
 //       (impairments-2). R other voters must be reachable, because a command's read otherwise needs that node.
+//   progress-13  A conditional command may be refused unless a majority of the voters had a state and all agreed writes,
+//       and reached each other. Any command may have an unknown outcome if some owners could not reach each other,
+//       because a rival can then depose its coordinator (execute_reply-3).
 #include "sim/world.h"
 
 // A replica that has lost something casts no vote until it was told everything again. Nor does
@@ -79,6 +83,7 @@ void sim_progress_begin(struct sim *sim, struct sim_op *op)
         op->voters |= (unsigned)votes(sim, n, op) << n;
     op->listed |= listed_now(sim, op);
     op->reported = sim_has_all_reports(sim, op->node);
+    op->could_agree = is_command(op) && sim_strict_can_serve(sim, op->voters, op->partition);
 }
 
 // Who owns and holds what it is about did not change while it was under way.
@@ -173,7 +178,7 @@ void sim_progress_saw(
     struct sim *sim, const struct gr_request *request, const struct gr_result *read)
 {
     struct sim_op *op = find_op(sim, request->id);
-    if (op == NULL)
+    if (op == NULL || (request->verb == GR_VERB_DELETE && !sim_plan_has(&sim->plan, SIM_VERSIONS)))
         return;
     op->missed |= read->value.type == GR_TYPE_NONE;
     if (op->missed || request->verb != GR_VERB_REMOVE)
@@ -318,6 +323,7 @@ static bool has_degraded_quorum(
 static bool has_enough_voters(const struct sim *sim, const struct sim_op *op, unsigned voters)
 {
     return (op->by_site == 0 || sim_site_met(sim, op, voters)) &&
+           (!op->returns_total || voters != 0 || sim_is_available(sim)) &&
            (!reads(op) || __builtin_popcount(voters) >= op->r);
 }
 
@@ -337,7 +343,7 @@ static bool has_quorum(const struct sim *sim, const struct sim_op *op, int node)
 
 static bool had_failing_coordinator(const struct sim *sim, const struct sim_op *op, unsigned nodes)
 {
-    // The first owner that is asked executes an idempotent increment (put-7).
+    // In protocol 8, an owner that is asked executes an idempotent increment.
     unsigned asked = op->has_token ? op->drawers : op->coordinator;
     for (int n = 0; n < sim->node_count; n++)
         if ((asked >> n & 1) && (!(nodes >> n & 1) || !has_quorum(sim, op, n)))
@@ -349,7 +355,7 @@ static bool had_failing_coordinator(const struct sim *sim, const struct sim_op *
 static bool has_listed_quorum(const struct sim *sim, const struct sim_op *op, unsigned nodes)
 {
     unsigned voters = voters_among(sim, op, nodes) & op->listed;
-    if (op->kind == SIM_SET) // After a read, its put takes the list again (update-4).
+    if (op->kind == SIM_SET) // After a read, its put takes the list again (update-1).
         voters &= listed_now(sim, op);
     int listed = __builtin_popcount(voters);
     return !is_command(op) && op->by_site == 0 && op->freshness != GR_FRESH_STRICT &&
@@ -366,7 +372,7 @@ static bool is_overdue_before(
            reachable(sim, other, other->node) != (1u << sim->node_count) - 1;
 }
 
-// An idempotent increment is sent to several nodes. Each may lock the key to clear it (update-3).
+// An idempotent increment is sent to several nodes. Each may lock the key.
 static bool has_overdue_request(
     const struct sim *sim, const struct sim_typed_op *other, const struct sim_op *op)
 {
@@ -439,6 +445,32 @@ static bool must_mask(const struct sim *sim, const struct sim_op *op, unsigned n
 {
     return sim_must_mask(sim, op->issued_ns) &&
            __builtin_popcount(voters_among(sim, op, nodes)) >= op->r;
+}
+
+// Those of the nodes that have reached all owners among them since that time.
+static unsigned connected(
+    const struct sim *sim, const struct sim_op *op, unsigned nodes, int64_t since)
+{
+    unsigned owners = nodes & owners_of(sim, op), found = 0;
+    for (int n = 0; n < sim->node_count; n++)
+        found |= (unsigned)((sim_reachable(sim, n, since) & owners) == owners) << n;
+    return found & nodes;
+}
+
+// progress-13. An election can begin shortly before the command.
+static bool lacks_agreement(
+    struct sim *sim, const struct sim_op *op, unsigned nodes, enum gr_err err)
+{
+    // The error of an owner's store is reported in place of the missing majority (search-2).
+    bool is_refusal = err == GR_ERR_STRICT_QUORUM || err == GR_ERR_STRICT_LOST ||
+                      gr_err_info(err)->class == GR_CLASS_OURS;
+    if (!is_command(op) || (is_refusal ? !op->may_be_conditional : err != GR_ERR_STRICT_UNKNOWN))
+        return false;
+    int64_t since = op->issued_ns - 3 * sim->node[op->node].config.failover_timeout.ns;
+    unsigned voters =
+        voters_among(sim, op, connected(sim, op, nodes, is_refusal ? op->issued_ns : since));
+    return !op->could_agree || !sim_strict_can_serve(sim, voters, op->partition) ||
+           (!is_refusal && voters != owners_of(sim, op));
 }
 
 static enum sim_verdict find_excuse(const struct sim *sim, const struct sim_op *op, unsigned nodes)
@@ -561,6 +593,10 @@ void sim_progress_end(struct sim *sim, const struct sim_op *op, const char *name
     if (result->degraded && result->err == GR_ERR_READ_QUORUM && op->missed &&
         !sim_is_available(sim) && !has_enough_voters(sim, op, voters_among(sim, op, nodes)))
         return; // progress-8
+    if (lacks_agreement(sim, op, nodes, result->err)) {
+        sim_count(sim, SIM_WRITES, SIM_EXCUSED_COORDINATOR);
+        return;
+    }
     enum sim_verdict excuse = find_excuse(sim, op, nodes);
     sim_count(sim, op->kind == SIM_GET ? SIM_READS : SIM_WRITES, excuse);
     if (is_permitted(sim, op, excuse, result) ||

@@ -68,8 +68,9 @@ static bool apply_detector(const char *detectors, struct sim_options *options)
     const char *name = last + 4;
     if (strcmp(name, "transactions") == 0) {
         options->edit.transactions = true;
-    } else if (strcmp(name, "strict") == 0) {
+    } else if (strcmp(name, "strict") == 0 || strcmp(name, "conditional") == 0) {
         options->edit.strict = true;
+        options->edit.conditional = strcmp(name, "conditional") == 0;
     } else if (strcmp(name, "crowd") == 0) {
         options->workload = SIM_WORKLOAD_CROWD;
     } else if (strcmp(name, "overload") == 0) {

@@ -44,8 +44,7 @@ static void must_be_reached(struct sim_total *total, uint64_t times, const char 
 void sim_total_check(struct sim_total *total)
 {
     for (int p = 0; p < GR_PROBE_COUNT; p++)
-        if (p != GR_PROBE_COUNT_READ) // needs the setting `w local` (test/unit/types_test.c)
-            must_be_reached(total, total->probes.reached[p], gr_probe_text((enum gr_probe)p));
+        must_be_reached(total, total->probes.reached[p], gr_probe_text((enum gr_probe)p));
     for (int f = 0; f < SIM_FAULT_COUNT; f++)
         if (sim_fault_per_mille((enum sim_fault)f) > 0)
             must_be_reached(total, total->fault[f], sim_fault_text((enum sim_fault)f));
@@ -87,9 +86,8 @@ void sim_total_print(const struct sim_total *total, int64_t cpu_us)
     printf("# %llu histories had to be serializable\n", (unsigned long long)total->serialized);
     printf("# %llu answers of one replica kept their bound\n", (unsigned long long)total->alone);
     if (total->linearized > 0)
-        printf(
-            "# strict keys: %llu operations were linearizable, %llu refusals were justified, and "
-            "a healed majority took %llu writes\n",
+        printf("# %llu operations were linearizable, %llu refusals were justified, and "
+               "a healed majority took %llu writes\n",
             (unsigned long long)total->linearized, (unsigned long long)total->refusals,
             (unsigned long long)total->served);
     printf("# %llu events, %llu messages, %llu writes\n", (unsigned long long)total->events,

@@ -126,12 +126,25 @@ static void tell_ring(struct sim *sim, int to, int index)
     host->config.ring = &sim->rings[index].ring;
     host->config.r = gr_quorum_cut(host->config.r, host->config.ring->n);
     host->config.w = gr_quorum_cut(host->config.w, host->config.ring->n);
+    uint8_t majority = host->config.ring->n / 2 + 1;
+    bool raises = sim->strict.is_conditional && host->config.r < majority; // classes-1
+    if (raises)
+        host->config.r = host->config.w = majority;
     sim->moves++;
     if (host->node == NULL)
         return;
     sim_tell(sim, "node %d adopts ring %d", to, index);
     sim_step(sim, to, &(struct gr_event){.type = GR_EVENT_RING, .ring = &sim->rings[index].ring});
     sim_oracle_ring_adopted(&sim->oracle, to);
+    if (raises && host->node != NULL)
+        sim_step(sim, to,
+            &(struct gr_event){.type = GR_EVENT_AGREED,
+                .r = majority,
+                .w = majority,
+                .durability = host->config.durability,
+                .value_max = host->config.value_max,
+                .siblings_max = host->config.siblings_max,
+                .number = host->config.background.bandwidth});
 }
 
 void sim_rings_news(struct sim *sim, struct sim_event *event)

@@ -28,7 +28,7 @@ static void replace_disk(struct sim *sim, int n, const struct sim_image *image)
     sim_loss_begin(sim, SIM_EXCUSED_DISK, &loss);
     sim_disk_replace(&sim->node[n].disk, image);
     sim_loss_end(sim, &loss);
-    sim_strict_replaced(sim, n, image != NULL && sim->strict.on);
+    sim_strict_replaced(sim, n, image != NULL);
 }
 
 // False: the disk has no such record.
@@ -72,6 +72,8 @@ bool sim_ruin_begin(struct sim *sim, const struct sim_action *action, struct sim
 {
     int n = going->node;
     struct sim_node *host = &sim->node[n];
+    if (!sim_agreed_may_lose_disk(sim, n, action->fault))
+        return false;
     if (action->fault == SIM_REMOVAL && !sim_rings_remove(sim, n, action))
         return false;
     host->bad_at = GR_MAX(host->bad_at, sim->now);

@@ -1,7 +1,9 @@
 // The conditions under which the transaction clients run: the cluster, drains and splits.
 //
-// Only SIM_SCENARIO_FAULTS keeps the seed's faults. The other scenarios have one site, exact clocks,
-// links that deliver in order, and delays well below failover_timeout.
+// Only SIM_SCENARIO_FAULTS keeps the seed's faults. The other scenarios have exact clocks, links that
+// deliver in order, and delays well below failover_timeout. Of those, only SIM_SCENARIO_SITES has several sites.
+#include <string.h>
+
 #include "sim/world.h"
 
 enum {
@@ -9,6 +11,7 @@ enum {
     DRAIN_MS = 3000,
     START_MS = 300,  // after a stop, until the node runs again and has its links
     NOTICE_MS = 200, // after a split begins, until all nodes know that their links are down
+    WIDE_MS = 100,   // from one site to the other
 };
 
 static int64_t ms_within(struct sim *sim, int64_t from, int64_t to)
@@ -59,6 +62,43 @@ static void plan_handover(struct sim *sim)
     sim->cut[a][b] = sim->cut[b][a] = true;
 }
 
+// Each site has two or three replicas, and perhaps one more node. With three, one of them can restart.
+static void plan_sites(struct sim *sim)
+{
+    enum { CONNECTED, CUT, FLAPPING, KINDS };
+    struct sim_plan *plan = &sim->plan;
+    struct sim_transactions *all = &sim->transactions;
+    uint64_t kind = gr_random_below(&all->random, KINDS);
+    plan->replicas = gr_random_chance(&all->random, 650) ? 6 : 4;
+    plan->nodes = plan->replicas + (gr_random_chance(&all->random, 400) ? 2 : 0);
+    plan->sites = 2;
+    plan->wide_us = WIDE_MS * 1000;
+    memset(sim->lag_us, 0, sizeof sim->lag_us);
+    for (int n = 0; n < plan->nodes; n++)
+        plan->site[n] = (uint8_t)(n % 2);
+    sim->going[0].on = kind == CUT; // the plan has no actions of its own
+    for (int a = 0; a < plan->nodes && kind == CUT; a++)
+        for (int b = 0; b < plan->nodes; b++) {
+            sim->cut[a][b] = plan->site[a] != plan->site[b];
+            sim->going[0].cut[a] |= (uint16_t)(sim->cut[a][b] << b);
+        }
+    all->is_local = true;
+    all->has_drains =
+        kind != FLAPPING && plan->replicas == 6 && gr_random_chance(&all->random, 700);
+    if (all->has_drains || kind == FLAPPING)
+        sim_push(sim, SCENARIO, -1, ms_within(sim, 200, 1000));
+}
+
+int sim_scenario_site(const struct sim *sim, int node)
+{
+    return sim->scenario == SIM_SCENARIO_SITES ? sim->plan.site[node] : 0;
+}
+
+int sim_scenario_node_for(const struct sim *sim, int client, int node)
+{
+    return sim->scenario == SIM_SCENARIO_SITES ? node / 2 * 2 + (client % 3 == 1) : node;
+}
+
 void sim_scenario_plan(struct sim *sim)
 {
     static const enum sim_scenario scenarios[] = {SIM_SCENARIO_HEALTHY, SIM_SCENARIO_FAULTS,
@@ -68,13 +108,21 @@ void sim_scenario_plan(struct sim *sim)
     sim->scenario = scenarios[sim->plan.seed % GR_COUNT(scenarios)];
     if (sim->plan.seed % 16 == 10)
         sim->scenario = SIM_SCENARIO_HANDOVER;
+    if (sim->plan.seed % 16 == 8)
+        sim->scenario = SIM_SCENARIO_SITES;
     sim->transactions.draining = -1;
+    sim->transactions.has_drains =
+        sim->scenario == SIM_SCENARIO_FAULTS || sim->scenario == SIM_SCENARIO_ROLLING;
+    sim->transactions.is_local =
+        sim->scenario == SIM_SCENARIO_FAULTS && sim->plan.sites > 1 && sim->plan.seed / 8 % 2 == 0;
     sim->plan.live_ms = 0;
     sim->plan.minutes = sim->plan.silent_loss = false;
     if (sim->scenario != SIM_SCENARIO_FAULTS)
         remove_faults(sim);
     if (sim->scenario == SIM_SCENARIO_HANDOVER)
         plan_handover(sim);
+    else if (sim->scenario == SIM_SCENARIO_SITES)
+        plan_sites(sim);
     else if (sim->scenario != SIM_SCENARIO_HEALTHY)
         sim_push(sim, SCENARIO, -1, ms_within(sim, 200, 1000));
 }
@@ -118,12 +166,12 @@ static int64_t drain(struct sim *sim)
         bool drained = gr_node_is_drained(host->node) && !has_clients(sim, n);
         if (!drained && sim->now - all->change_ns < DRAIN_MS * (int64_t)MS)
             return MS;
-        if (!drained && sim->scenario == SIM_SCENARIO_ROLLING)
+        if (!drained && sim_is_rolling(sim))
             sim_oracle_fail(&sim->oracle, "node %d has not drained in %d ms", n, DRAIN_MS);
         sim_crash(sim, n);
     }
     all->draining = -1;
-    return ms_within(sim, 600, sim->scenario == SIM_SCENARIO_ROLLING ? 700 : 4000);
+    return ms_within(sim, 600, sim_is_rolling(sim) ? 700 : 4000);
 }
 
 // ---- splits ----------------------------------------------------------------------------------
@@ -132,6 +180,11 @@ static bool owns_ledgers(const struct sim *sim, int node)
 {
     uint32_t partition = gr_ring_partition(&sim->ring, sim->transactions.key[SIM_TX_LEDGERS].slot);
     return gr_ring_position(&sim->ring, partition, (uint16_t)node) >= 0;
+}
+
+static int side_of(const struct sim *sim, int node)
+{
+    return sim->scenario == SIM_SCENARIO_SITES ? sim->plan.site[node] : owns_ledgers(sim, node);
 }
 
 // Begins or ends the split. Returns the time until the next change.
@@ -144,10 +197,11 @@ static int64_t toggle_split(struct sim *sim)
     all->change_ns = sim->now;
     for (int a = 0; a < sim->node_count; a++)
         for (int b = 0; b < sim->node_count; b++)
-            going->cut[a] |= (uint16_t)((owns_ledgers(sim, a) != owns_ledgers(sim, b)) << b);
+            going->cut[a] |= (uint16_t)((side_of(sim, a) != side_of(sim, b)) << b);
     sim_tell(sim, "the split %s", all->split ? "begins" : "ends");
     sim_network_cut(sim, true);
-    return all->split ? ms_within(sim, 300, 1500) : ms_within(sim, 10, 60);
+    bool is_short = !all->split && sim->scenario == SIM_SCENARIO_OWNERLESS;
+    return is_short ? ms_within(sim, 10, 60) : ms_within(sim, 300, 1500);
 }
 
 void sim_scenario_link_up(struct sim *sim, int node)
@@ -185,7 +239,7 @@ void sim_scenario_act(struct sim *sim)
     }
     if (sim->quiet && all->draining < 0 && !all->split)
         return;
-    int64_t delay = sim->scenario == SIM_SCENARIO_OWNERLESS ? toggle_split(sim) : drain(sim);
+    int64_t delay = all->has_drains ? drain(sim) : toggle_split(sim);
     sim_push(sim, SCENARIO, -1, delay);
 }
 
@@ -195,8 +249,9 @@ bool sim_scenario_admits(const struct sim *sim, int node, bool *ret_must)
     *ret_must = sim->scenario != SIM_SCENARIO_FAULTS;
     if (sim->scenario == SIM_SCENARIO_OWNERLESS)
         *ret_must = all->split && sim->now - all->change_ns > NOTICE_MS * (int64_t)MS;
-    bool starting = sim->scenario == SIM_SCENARIO_ROLLING &&
-                    sim->now - sim->node[node].bad_at < START_MS * (int64_t)MS;
-    bool spared = all->split && owns_ledgers(sim, node); // the digits are for the other side
+    bool starting =
+        sim_is_rolling(sim) && sim->now - sim->node[node].bad_at < START_MS * (int64_t)MS;
+    // The digits are for the side without owners.
+    bool spared = sim->scenario == SIM_SCENARIO_OWNERLESS && all->split && owns_ledgers(sim, node);
     return !is_draining(sim, node) && !starting && !spared;
 }

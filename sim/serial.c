@@ -10,6 +10,9 @@
 //
 // A plain SET that has waited for failover_timeout merges as a concurrent write (put-8). Later replies
 // about its key are excused. The other keys, and the earlier replies, are still checked.
+//
+// With local quorums each site has its own history. The sites share only the ledgers, so the other site's
+// digits are left out of the replies about those.
 #include <string.h>
 
 #include "base/hash.h"
@@ -22,10 +25,12 @@ struct state {
     struct sim_tx_value key[SIM_TX_KEYS];
     struct sim_tx_value watched[SIM_CLIENTS_MAX];
     int64_t next[SIM_CLIENTS_MAX + 1];
+    uint64_t lapsed; // the strings that a step has found expired, a bit each
 };
 
 struct search {
     const struct sim_transactions *all;
+    int site;
     const struct sim_tx_op *lane[SIM_CLIENTS_MAX + 1][SIM_TX_OPS_MAX + SIM_TX_KEYS + 1];
     uint64_t seen[SEEN_MAX]; // digests of states; 0: free
     int seen_count;
@@ -145,14 +150,34 @@ static bool is_excused(
     return all->unordered[step->key] != 0 && op->ended > all->unordered[step->key];
 }
 
-static bool replay(
-    const struct sim_transactions *all, const struct sim_tx_op *op, struct state *state)
+static struct sim_tx_step as_seen_at(const struct search *search, struct sim_tx_step step)
 {
-    for (const struct sim_tx_step *step = op->step; step < op->step + op->count; step++) {
+    const int64_t *others = search->all->site_digits[1 - search->site];
+    if (step.key < SIM_TX_LEDGER || !search->all->is_local)
+        return step;
+    others += step.key == SIM_TX_LEDGERS;
+    step.integer &= ~others[step.name];
+    for (int name = 0; name < SIM_TX_NAMES; name++) {
+        if (!(step.shown.names >> name & 1))
+            continue;
+        step.shown.number[name] &= ~others[name];
+        if (step.shown.number[name] == 0)
+            take(&step.shown, name);
+    }
+    return step;
+}
+
+static bool replay(const struct search *search, const struct sim_tx_op *op, struct state *state)
+{
+    const struct sim_transactions *all = search->all;
+    for (int i = 0; i < op->count; i++) {
+        const struct sim_tx_step seen = as_seen_at(search, op->step[i]), *step = &seen;
         struct sim_tx_value old = at_time(&state->key[step->key], op->now), value = old;
         bool excused = is_excused(all, op, step);
         if (step->state != SIM_ANSWERED || step->op == GR_OP_COUNT)
             continue;
+        if (state->key[step->key].type == GR_TYPE_STRING && old.type == GR_TYPE_NONE)
+            state->lapsed |= 1U << step->key;
         if (step->op == GR_OP_GET) {
             if (!shows(step, &value) && !excused)
                 return false;
@@ -162,8 +187,10 @@ static bool replay(
         bool same = wrong == (step->err == GR_ERR_WRONG_TYPE) && (wrong || update(step, &value));
         if (!same && !excused)
             return false;
-        if (!equal(&old, &value)) // an expired value stays for transactions that began earlier
+        if (!equal(&old, &value)) { // an expired value stays for transactions that began earlier
             state->key[step->key] = value;
+            state->lapsed &= ~(UINT64_C(1) << step->key);
+        }
         if (step->verb != GR_VERB_MARK)
             continue;
         if (op->block && !excused && step->integer == op->mark &&
@@ -189,6 +216,16 @@ static bool is_new(struct search *search, const struct state *state)
     return true;
 }
 
+static struct state without_keys(const struct state *state, uint64_t keys)
+{
+    struct state rest = *state;
+    for (int key = 0; key < SIM_TX_KEYS; key++)
+        if (keys >> key & 1)
+            rest.key[key] = (struct sim_tx_value){0};
+    rest.lapsed &= ~keys;
+    return rest;
+}
+
 static bool find_order(struct search *search, const struct state *state, int depth)
 {
     const struct sim_tx_op *first = NULL;
@@ -206,10 +243,14 @@ static bool find_order(struct search *search, const struct state *state, int dep
         const struct sim_tx_op *op = search->lane[lane][state->next[lane]];
         if (op == NULL || op->began > first->ended)
             continue;
-        struct state after = *state;
-        after.next[lane]++;
-        if (replay(search->all, op, &after) && find_order(search, &after, depth + 1))
-            return true;
+        uint64_t lapsed = state->lapsed & op->keys, deleted = 0;
+        do { // execute-8. Any of them may have been deleted.
+            struct state after = without_keys(state, deleted);
+            after.next[lane]++;
+            if (replay(search, op, &after) && find_order(search, &after, depth + 1))
+                return true;
+            deleted = (deleted - lapsed) & lapsed;
+        } while (deleted != 0);
     }
     return false;
 }
@@ -221,13 +262,16 @@ static bool is_quorum_read(const struct sim_tx_op *op)
 
 // `read` may be NULL.
 static bool is_serializable(
-    const struct sim_transactions *all, struct search *search, const struct sim_tx_op *read)
+    const struct sim *sim, struct search *search, int site, const struct sim_tx_op *read)
 {
+    const struct sim_transactions *all = &sim->transactions;
     int count[SIM_CLIENTS_MAX] = {0};
     memset(search, 0, sizeof *search);
     search->all = all;
+    search->site = site;
     for (const struct sim_tx_op *op = all->op; op < all->op + all->count; op++)
-        if (!is_quorum_read(op) && (op->outcome == GR_DONE || !op->block))
+        if (sim_scenario_site(sim, op->node) == site && !is_quorum_read(op) &&
+            (op->outcome == GR_DONE || !op->block))
             search->lane[op->client][count[op->client]++] = op;
     search->lane[SIM_CLIENTS_MAX][0] = read;
     return find_order(search, &(struct state){0}, 0);
@@ -252,12 +296,13 @@ void sim_serial_check(struct sim *sim)
             if (step->state == SIM_ANSWERED && !is_quorum_read(op))
                 sim_count(sim, SIM_REPLIES,
                     is_excused(all, op, step) ? SIM_EXCUSED_OVERWRITE : SIM_CHECKED);
-    if (!is_serializable(all, search, NULL))
-        sim_oracle_fail(&sim->oracle, "no serial order explains the replies up to operation %d",
-            (int)(search->stuck - all->op));
+    for (int site = 0; site < sim->plan.sites; site++)
+        if (!is_serializable(sim, search, site, NULL))
+            sim_oracle_fail(&sim->oracle, "no serial order explains the replies up to operation %d",
+                (int)(search->stuck - all->op));
     for (const struct sim_tx_op *op = all->op; op < all->op + all->count && !sim->oracle.failed;
         op++)
-        if (is_quorum_read(op) && !may_see_part(all, op) && !is_serializable(all, search, op))
+        if (is_quorum_read(op) && !may_see_part(all, op) && !is_serializable(sim, search, 0, op))
             sim_oracle_fail(&sim->oracle, "no serial order explains the read of operation %d",
                 (int)(op - all->op));
     gr_hook_memory(search, 0);

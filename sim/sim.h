@@ -88,8 +88,12 @@ struct sim_op {
     unsigned holders, informed; // of its partition, and the nodes that knew both, a bit each
     bool reported;              // sim_has_all_reports of its node
     bool only_adds;             // a command that needs no read quorum (decide-4)
-    bool has_token;             // an idempotent increment, or the request for its token
-    bool may_degrade;           // a command that may use a degraded read
+    bool may_be_conditional;    // progress-13
+    bool could_agree;           // when it began; likewise
+    bool returns_total;         // an increment or a push
+    bool has_token;   // an idempotent increment or the request for its token, in protocol 8
+    bool may_degrade; // a command that may use a degraded read
+    int64_t hides_ms; // oracle-15: older values stay hidden; 0: it is no such delete
     bool missed;      // a coordinator's read lacked the key, or an element that the command names
     bool overlaps;    // with another request for the same increment
     bool increments;  // a counter, a field or a score

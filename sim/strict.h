@@ -1,4 +1,5 @@
 // The strict workload: a cluster of its own whose keys must be linearizable (docs/internals/strict.md).
+// With --conditional it has no pattern, and checks the conditional commands on ordinary keys.
 //
 //   strict_run.c      the plan and the phases
 //   strict_host.c     what the shell does: patterns, closing, drains and the operator's acceptance of a loss
@@ -7,20 +8,26 @@
 //   strict_model.c    one server that runs them in sequence
 //   strict_history.c  the search for such a sequence
 //   strict_voters.c   what the voter rows and the replicas must show
+//
+//   strict_conditional.c  the operations of a run without a pattern
+//   strict_shared.c       its keys that plain and merged commands use too, and their checks
 #ifndef GR_SIM_STRICT_H
 #define GR_SIM_STRICT_H
 
 #include "sim/sim.h"
 
 enum {
-    SIM_STRICT_TAGS = 3, // hash tags
-    SIM_STRICT_KEYS = 3, // of each tag
+    SIM_STRICT_TAGS = 3,        // hash tags
+    SIM_STRICT_SHARED_TAGS = 6, // further ones, for strict_shared.c
+    SIM_STRICT_KEYS = 3,        // of each tag
     SIM_STRICT_NAMES = 4,
     SIM_STRICT_ITEMS = 8, // the model does not follow a longer list
     SIM_STRICT_STEPS_MAX = 6,
     SIM_STRICT_UNITS_MAX = 3,
-    SIM_STRICT_OPS = 240,     // of the clients while faults strike
-    SIM_STRICT_OPS_MAX = 900, // with those before and after
+    SIM_STRICT_OPS = 240,          // of the clients while faults strike
+    SIM_STRICT_OPS_MAX = 900,      // with those before and after
+    SIM_STRICT_SHORT_TTL_MS = 300, // at most
+    SIM_STRICT_LONG_TTL_MS = 1 << 30,
     SIM_STRICT_RESTARTS_MAX = 32,
     SIM_STRICT_PARTITIONS = 8,
     SIM_STRICT_FACTS_MAX = 1 << 12,
@@ -61,6 +68,7 @@ struct sim_strict_step {
     enum gr_err err;
     bool written;
     bool is_partial; // the reply has left out elements
+    int primaries;   // the owners that have answered or acknowledged
     int64_t integer;
     struct sim_strict_value shown; // GET: the key; POP: the elements; else the old or new string
 };
@@ -82,7 +90,9 @@ struct sim_strict_op {
     // among all. 0: none did.
     int64_t proposed_ns;
     uint64_t proposed;
+    uint64_t grouped; // solo-3: its place among the steps that wait for their group's write, or 0
     int64_t began_ns, ended_ns; // the latter is 0 while it is open
+    unsigned harmed;            // as in its partition, when it ended
 };
 
 static inline bool sim_strict_is_flush(const struct sim_strict_op *op)
@@ -95,11 +105,13 @@ struct sim_strict_tag {
     enum sim_strict_kind kind[SIM_STRICT_KEYS];
     char name[SIM_STRICT_KEYS][16];
     uint32_t partition;
+    unsigned locks; // the keys that get short TTLs in a run without a pattern, a bit each
 };
 
 struct sim_strict_partition {
     unsigned harmed;   // the nodes whose replica or voter row a fault has destroyed, a bit each
     unsigned refusing; // likewise
+    bool has_served;   // A state with a write has been stored.
     bool was_refused, is_accepted;
     int64_t restarted_ns[SIM_STRICT_RESTARTS_MAX];
     uint64_t range[SIM_STRICT_RESTARTS_MAX]; // of the numbers after each restart
@@ -108,15 +120,18 @@ struct sim_strict_partition {
 
 struct sim_strict {
     bool on;
-    bool is_gentle; // nodes restart in turn, and nothing else goes wrong
-    bool has_past;  // the keys are first written as ordinary keys
+    bool is_conditional; // no key is strict
+    bool is_mild;        // one node at a time crashes or pauses, and nothing else goes wrong
+    bool is_gentle;      // nodes restart in turn, and nothing else goes wrong
+    bool has_past;       // the keys are first written as ordinary keys
     bool has_drains;
     bool is_volatile; // partitions restart by themselves, as with the memory engine
     struct gr_random random;
     // strict_clients.c
-    struct sim_strict_tag tag[SIM_STRICT_TAGS];
+    struct sim_strict_tag tag[SIM_STRICT_TAGS + SIM_STRICT_SHARED_TAGS];
     int tags, keys;
-    struct sim_strict_op *op; // owned
+    int shared_tags, shared_ops; // those tags follow the others
+    struct sim_strict_op *op;    // owned
     int count, count_max;
     int open;
     uint64_t proposals;
@@ -144,6 +159,12 @@ struct sim_strict {
     uint64_t ballots;
 };
 
+// How many operations the clients begin while faults strike.
+static inline int sim_strict_ops(const struct sim_strict *strict)
+{
+    return strict->shared_tags > 0 ? SIM_STRICT_OPS * 3 / 2 : SIM_STRICT_OPS;
+}
+
 // strict_run.c
 // Draws the plan of a strict run in place of sim_plan_draw.
 void sim_strict_plan(struct sim *sim);
@@ -169,17 +190,33 @@ bool sim_strict_admits(struct sim *sim, int node);
 // strict_ambush.c
 // The node is writing a voter row.
 void sim_strict_ambush(struct sim *sim, int node);
+// A client begins that operation.
+void sim_strict_ambush_command(struct sim *sim, const struct sim_strict_op *op);
 
 // strict_clients.c
 void sim_strict_clients_init(struct sim *sim);
+struct sim_strict_step sim_strict_draw_step(struct sim_strict *strict, int tag, bool is_block);
+const char *sim_strict_outcome_name(enum gr_outcome outcome);
 // Continues that operation. With -1, new ones begin, and do so again a little later.
 void sim_strict_act(struct sim *sim, int op);
 // Begins a read of the whole key, or a SET. Returns NULL if the run has had too many operations.
 const struct sim_strict_op *sim_strict_probe(
     struct sim *sim, int node, int tag, int key, bool writes);
 void sim_strict_result(struct sim *sim, const struct gr_result *result);
+void sim_strict_saw(struct sim *sim, const struct gr_request *request);
 void sim_strict_named(struct sim *sim, const struct gr_named *write);
 void sim_strict_crashed(struct sim *sim, int node);
+
+// strict_conditional.c
+// Adapts the keys and the mix of operations that the clients have drawn.
+void sim_conditional_init(struct sim *sim);
+struct sim_strict_op sim_conditional_draw(struct sim_strict *strict, int node, int tag);
+
+// strict_shared.c
+bool sim_shared_has_room(const struct sim_strict *strict); // for another operation
+struct sim_strict_op sim_shared_draw(struct sim_strict *strict, int node);
+// The last operation on each key must be a successful read of all replicas.
+void sim_shared_check(struct sim *sim);
 
 // strict_model.c
 // Applies the step. False: `is_answered`, and one server would have replied differently. An SPOP without
@@ -195,6 +232,8 @@ void sim_strict_check_history(struct sim *sim);
 // strict_voters.c
 void sim_strict_writing(struct sim *sim, int node, const struct gr_store_write *write);
 void sim_strict_sent(struct sim *sim, int from, int to, const struct gr_message *message);
+// Those nodes can be half of a partition's replicas.
+bool sim_strict_has_lost_half(const struct sim *sim, unsigned harmed);
 // Fails the run unless faults explain why the node refuses the partition.
 void sim_strict_check_refusal(struct sim *sim, int node, uint32_t partition);
 // Those nodes are a majority of the partition's voters and owners, and have all its writes.

@@ -8,7 +8,7 @@
 #include "core/data/score.h"
 #include "sim/world.h"
 
-enum { TICKETS_PER_OP = SIM_STRICT_STEPS_MAX + 1, LONG_TTL_MS = 1 << 30, SHORT_TTL_MS = 300 };
+enum { TICKETS_PER_OP = SIM_STRICT_STEPS_MAX + 1 };
 
 static const char *const verb_names[] = {[GR_VERB_SET] = "set",
     [GR_VERB_DELETE] = "delete",
@@ -39,12 +39,13 @@ void sim_strict_clients_init(struct sim *sim)
     strict->op = gr_hook_memory(NULL, SIM_STRICT_OPS_MAX * sizeof *strict->op);
     strict->tags = below(strict, 2) == 0 ? 1 : 1 + (int)below(strict, SIM_STRICT_TAGS);
     strict->keys = 1 + (int)below(strict, SIM_STRICT_KEYS);
-    for (int t = 0; t < strict->tags; t++) {
+    for (int t = 0; t < strict->tags + strict->shared_tags; t++) {
         struct sim_strict_tag *tag = &strict->tag[t];
         for (int k = 0; k < SIM_STRICT_KEYS; k++) {
-            (void)snprintf(tag->name[k], sizeof tag->name[k], "s{%c}%d", 't' + t, k);
+            (void)snprintf(tag->name[k], sizeof tag->name[k], "s{%c}%d",
+                t < strict->tags ? 't' + t : 'a' + t, k);
             tag->key[k] = gr_key_make(gr_bytes_text("locks"), gr_bytes_text(tag->name[k]));
-            tag->kind[k] = below(strict, SIM_STRICT_KINDS);
+            tag->kind[k] = t < strict->tags ? below(strict, SIM_STRICT_KINDS) : SIM_STRICT_NUMBER;
         }
         tag->partition = gr_ring_partition(&sim->ring, tag->key[0].slot);
     }
@@ -52,7 +53,9 @@ void sim_strict_clients_init(struct sim *sim)
     strict->ttls = ttls[below(strict, GR_COUNT(ttls))];
     strict->flushes = below(strict, 4) == 0 ? 25 : 0;
     strict->home = below(strict, 3) == 0 ? (int)below(strict, (uint32_t)sim->node_count) : -1;
-    strict->pace_us = (uint32_t)(sim->plan.until_ms * 3000 / SIM_STRICT_OPS);
+    strict->pace_us = (uint32_t)(sim->plan.until_ms * 3000 / sim_strict_ops(strict));
+    if (strict->is_conditional)
+        sim_conditional_init(sim);
 }
 
 // ---- choosing operations ---------------------------------------------------------------------
@@ -94,10 +97,11 @@ static void draw_options(struct sim_strict *strict, bool is_block, struct sim_st
     }
     bool is_short = strict->ready_ns != 0 && gr_random_chance(&strict->random, 3 * strict->ttls);
     if (step->verb == GR_VERB_EXPIRE || ((sets || restores) && is_short && !step->keep_ttl))
-        step->ttl_ms = is_short ? 1 + below(strict, SHORT_TTL_MS) : LONG_TTL_MS;
+        step->ttl_ms =
+            is_short ? 1 + below(strict, SIM_STRICT_SHORT_TTL_MS) : SIM_STRICT_LONG_TTL_MS;
 }
 
-static struct sim_strict_step draw_step(struct sim_strict *strict, int tag, bool is_block)
+struct sim_strict_step sim_strict_draw_step(struct sim_strict *strict, int tag, bool is_block)
 {
     static const enum gr_verb verbs[][8] = {
         {GR_VERB_SET, GR_VERB_SET, GR_VERB_SET, GR_VERB_APPEND, GR_VERB_APPEND, GR_VERB_GETDEL,
@@ -144,20 +148,24 @@ static void draw_block(struct sim_strict *strict, struct sim_strict_op *op)
     op->discards = op->units == 1 && below(strict, 16) == 0;
     op->ordered = op->units == 1 && below(strict, 8) == 0;
     for (int i = 0; i < op->count; i++) {
-        op->step[i] = draw_step(strict, op->tag, true);
+        op->step[i] = sim_strict_draw_step(strict, op->tag, true);
         op->step[i].unit = i * op->units / op->count;
     }
 }
 
 static struct sim_strict_op draw(struct sim_strict *strict, int node, int tag)
 {
+    if (sim_shared_has_room(strict) && below(strict, 2) == 0)
+        return sim_shared_draw(strict, node);
+    if (strict->is_conditional)
+        return sim_conditional_draw(strict, node, tag);
     struct sim_strict_op op = {.node = node, .tag = tag, .count = 1};
     if (gr_random_chance(&strict->random, strict->flushes))
         op.step[0] = (struct sim_strict_step){.op = GR_OP_FLUSH, .verb = GR_VERB_DELETE};
     else if (gr_random_chance(&strict->random, strict->blocks))
         draw_block(strict, &op);
     else
-        op.step[0] = draw_step(strict, tag, false);
+        op.step[0] = sim_strict_draw_step(strict, tag, false);
     return op;
 }
 
@@ -292,7 +300,10 @@ static void send_step(struct sim *sim, struct sim_strict_op *op, int index)
         request.restore = (struct gr_restore){.origin = &origin, .count = 1};
         request.scope.type = step->type == GR_TYPE_STRING ? GR_TYPE_NONE : request.scope.type;
     }
-    if (op->units == 0 && step->op != GR_OP_FLUSH && step->number % 8 == 5) { // these do not apply
+    if (sim->strict.is_conditional) {
+        request.r = op->units == 0 && step->op == GR_OP_GET && sim->quiet ? sim->ring.n : 0;
+    } else if (op->units == 0 && step->op != GR_OP_FLUSH && step->number % 8 == 5) {
+        // These do not apply to a strict key.
         request.r = request.w = 1;
         if (step->op == GR_OP_GET && step->type == GR_TYPE_STRING && step->number % 16 == 5)
             request.freshness = GR_FRESH_ANY;
@@ -371,7 +382,7 @@ static void begin_some(struct sim *sim)
     for (uint32_t left = below(strict, 4) == 0 ? 3 : 1;
         left > 0 && strict->open < sim->plan.clients + 5 && may_begin(sim, node); left--) {
         struct sim_strict_op op = draw(strict, node, tag);
-        (void)begin(sim, &op);
+        sim_strict_ambush_command(sim, begin(sim, &op));
     }
     sim_push(sim, STRICT_TURN, -1, sim_within(&strict->random, 1, strict->pace_us))->peer = -1;
 }
@@ -393,6 +404,7 @@ const struct sim_strict_op *sim_strict_probe(
     struct sim_strict_op op = {.node = node, .tag = tag, .count = 1};
     op.step[0] = draw_read(strict, key, writes ? SIM_STRICT_NUMBER : draw_kind(strict, tag, key));
     op.step[0].op = writes ? GR_OP_UPDATE : GR_OP_GET;
+    op.step[0].want_old = writes && strict->is_conditional;
     return strict->count < SIM_STRICT_OPS_MAX ? begin(sim, &op) : NULL;
 }
 
@@ -426,6 +438,7 @@ static void keep_reply(struct sim_strict_step *step, const struct gr_result *res
     step->state = SIM_STRICT_ANSWERED;
     step->err = result->err;
     step->written = result->written;
+    step->primaries = result->primaries;
     step->integer = result->integer;
     *shown = (struct sim_strict_value){0};
     if (result->err != GR_OK)
@@ -448,7 +461,9 @@ static void keep_reply(struct sim_strict_step *step, const struct gr_result *res
 static void end(struct sim *sim, struct sim_strict_op *op)
 {
     op->ended_ns = sim->now;
+    op->harmed = sim->strict.partition[sim->strict.tag[op->tag].partition].harmed;
     sim->strict.open--;
+    sim->lost_any |= op->outcome != GR_DONE && op->tag >= sim->strict.tags;
     sim->lost_any |= op->outcome != GR_DONE && op->began_ns < sim->strict.guaranteed_ns;
     sim->lost_any |= op->outcome != GR_DONE && sim->strict.guaranteed_ns == 0;
     sim->report->ok += op->outcome == GR_DONE;
@@ -461,14 +476,19 @@ static void end(struct sim *sim, struct sim_strict_op *op)
             gr_err_info(op->err)->name);
 }
 
+const char *sim_strict_outcome_name(enum gr_outcome outcome)
+{
+    static const char *const names[] = {"done", "rejected", "indeterminate"};
+    return names[outcome];
+}
+
 static void tell_reply(const struct sim *sim, int ticket, const struct gr_result *result,
     const struct sim_strict_value *shown)
 {
-    static const char *const outcomes[] = {"done", "rejected", "indeterminate"};
     sim_tell(sim,
         "strict %d.%d is answered: %s (%s%s), integer %lld, written %d, type %u, shape %x, items %llu "
         "%llu %llu %llu",
-        ticket / TICKETS_PER_OP, ticket % TICKETS_PER_OP, outcomes[result->outcome],
+        ticket / TICKETS_PER_OP, ticket % TICKETS_PER_OP, sim_strict_outcome_name(result->outcome),
         gr_err_info(result->err)->name, result->aborted ? ", aborted" : "",
         (long long)result->integer, result->written, shown->type, shown->shape,
         (unsigned long long)shown->item[0], (unsigned long long)shown->item[1],
@@ -513,14 +533,43 @@ void sim_strict_result(struct sim *sim, const struct gr_result *result)
         number_of(sim, op);
 }
 
-void sim_strict_named(struct sim *sim, const struct gr_named *write)
+static void note_proposal(struct sim *sim, struct sim_strict_op *op)
 {
-    if (write->id.run != STRICT_TICKET)
-        return;
-    struct sim_strict_op *op = &sim->strict.op[write->id.number / TICKETS_PER_OP];
     sim_tell(sim, "a write of strict %d is proposed", number_of(sim, op));
     op->proposed = ++sim->strict.proposals;
     op->proposed_ns = sim->now;
+    op->grouped = 0;
+}
+
+void sim_strict_saw(struct sim *sim, const struct gr_request *request)
+{
+    if (request->id.run != STRICT_TICKET)
+        return;
+    struct sim_strict_op *op = &sim->strict.op[request->id.number / TICKETS_PER_OP];
+    op->grouped = request->transaction.number != 0 && op->units == 0 ? sim_order(sim) : 0;
+}
+
+// The earliest grouped command of that node and key whose write has not been proposed, or NULL.
+static struct sim_strict_op *first_of_group(struct sim *sim, int node, const struct gr_key *key)
+{
+    struct sim_strict_op *first = NULL;
+    for (struct sim_strict_op *op = sim->strict.op; op < sim->strict.op + sim->strict.count; op++)
+        if (op->grouped != 0 && op->node == node &&
+            gr_key_equal(key, &sim->strict.tag[op->tag].key[op->step[0].key]) &&
+            (first == NULL || op->grouped < first->grouped))
+            first = op;
+    return first;
+}
+
+// solo-3. The write of a group has the id of its last change.
+void sim_strict_named(struct sim *sim, const struct gr_named *write)
+{
+    struct sim_strict_op *op = &sim->strict.op[write->id.number / TICKETS_PER_OP], *other;
+    bool is_noted = op->grouped != 0;
+    while ((other = first_of_group(sim, op->node, &write->key)) != NULL)
+        note_proposal(sim, other);
+    if (!is_noted)
+        note_proposal(sim, op);
 }
 
 void sim_strict_crashed(struct sim *sim, int node)

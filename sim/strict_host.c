@@ -5,6 +5,7 @@
 //   strict_host-2  A host retires actors up to the cutoff that its node names. The first host whose node is ready makes
 //       the pattern strict.
 //   strict_host-3  Some time after a node has begun to refuse a partition, the operator accepts the loss.
+//       A cluster in memory or without a pattern has no operator.
 #include "sim/world.h"
 
 enum { TEND_MS = 20, NEWS_US_MAX = 1000000, SOON_US_MAX = 20000, ACCEPT_US_MAX = 1500000 };
@@ -83,6 +84,7 @@ void sim_strict_load(struct sim *sim, int n)
     if (sim->strict.is_replaced[n])
         save(sim, n);
     sim->strict.is_replaced[n] = false;
+    sim->strict.revealed[n] = UINT64_MAX;
     struct gr_patterns patterns = saved_patterns(sim, n, &entry);
     if (patterns.count > 0)
         gr_node_load_patterns(sim->node[n].node, &patterns);
@@ -110,7 +112,8 @@ bool sim_strict_rot(struct sim *sim, int n, const struct sim_action *action)
 {
     struct sim_strict *strict = &sim->strict;
     struct sim_node *host = &sim->node[n];
-    const struct sim_strict_tag *tag = &strict->tag[action->draw[1] % (uint64_t)strict->tags];
+    const struct sim_strict_tag *tag =
+        &strict->tag[action->draw[1] % (uint64_t)(strict->tags + strict->shared_tags)];
     int key = (int)((action->draw[1] >> 8) % (uint64_t)strict->keys);
     bool is_voter = (action->draw[1] >> 16) % 3 == 0;
     if (is_voter || (action->draw[2] & 1)) {
@@ -152,8 +155,8 @@ static void tend_losses(struct sim *sim)
     else if (strict->accepts_ns == 0)
         strict->accepts_ns = sim->now + sim_within(&strict->random, 1, ACCEPT_US_MAX);
     int n = (int)(sim_order(sim) % (uint64_t)sim->node_count);
-    if (refused == 0 || strict->is_volatile || sim->now < strict->accepts_ns ||
-        !sim_node_up(sim, n))
+    if (refused == 0 || strict->is_volatile || strict->is_conditional ||
+        sim->now < strict->accepts_ns || !sim_node_up(sim, n))
         return;
     sim_tell(sim, "the operator accepts the loss at node %d", n);
     strict->accepts_ns = sim->now + 1000 * (int64_t)ACCEPT_US_MAX;
@@ -209,7 +212,7 @@ static void tend_drain(struct sim *sim)
 
 bool sim_strict_admits(struct sim *sim, int n)
 {
-    bool is_starting = sim->strict.is_gentle && sim->node[n].life > 0 &&
+    bool is_starting = sim_is_rolling(sim) && sim->node[n].life > 0 &&
                        sim->now - sim->node[n].bad_at < START_MS * (int64_t)MS;
     return sim_node_up(sim, n) && sim_clocks_know(sim, n) && !is_draining(sim, n) && !is_starting;
 }
@@ -220,7 +223,6 @@ void sim_strict_tend(struct sim *sim)
     for (int n = 0; n < sim->node_count; n++) {
         if (!sim_node_up(sim, n))
             continue;
-        strict->is_old_copy[n] &= sim->node[n].disk.synced < strict->revealed[n];
         tend_pattern(sim, n);
     }
     tend_losses(sim);

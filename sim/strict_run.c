@@ -1,6 +1,7 @@
 // One run of the strict workload: its plan and its phases.
 //
-//   closing   the keys may be written as ordinary keys, and faults may strike, until the pattern is strict
+//   closing   the keys may be written as ordinary keys, and faults may strike, until the pattern is strict;
+//             a run without a pattern has no such phase
 //   safety    clients ask, and everything goes wrong that the plan says
 //   liveness  a majority of the nodes is healed, and the others go on failing
 //   quiet     everything heals, the voters settle, and all keys are read
@@ -39,6 +40,30 @@ static void make_gentle(struct sim *sim)
     sim->strict.has_drains = plan->replicas >= 3;
 }
 
+// Its only faults are those of sim_strict_ambush_command.
+static void make_mild(struct sim *sim)
+{
+    make_gentle(sim);
+    sim->strict.has_drains = false;
+    sim->strict.ambushes = 0;
+    sim->plan.durability = GR_DURABILITY_COMMIT;
+}
+
+// The history begins with the run. Nodes drain only after all of them have been up together.
+static void make_conditional(struct sim *sim)
+{
+    struct sim_strict *strict = &sim->strict;
+    strict->is_conditional = true;
+    strict->is_mild = below(sim, 5) == 0 && !strict->is_gentle && sim->plan.replicas >= 3;
+    if (strict->is_mild)
+        make_mild(sim);
+    strict->ready_ns = strict->guaranteed_ns = 1;
+    strict->drain_ns = 600 * (int64_t)MS;
+    strict->shared_tags = sim->plan.durability == GR_DURABILITY_COMMIT ? SIM_STRICT_SHARED_TAGS : 0;
+    sim->plan.keys = 0;
+    sim->calm = below(sim, 2) == 0;
+}
+
 // Faults come twice as fast as in the other workloads, for half as long.
 void sim_strict_plan(struct sim *sim)
 {
@@ -73,6 +98,8 @@ void sim_strict_plan(struct sim *sim)
         make_gentle(sim);
     // The oracles of the ordinary clients do not know about drains.
     plan->keys = below(sim, 4) == 0 && !strict->has_drains ? GR_MIN(plan->keys, 2) : 0;
+    if (edit.conditional)
+        make_conditional(sim);
     if (plan->keys > 0 && plan->on == 1U << SIM_IMPAIRED) // impairments-2 allows no other fault
         strict->ambushes = 0;
     strict->fact = gr_hook_memory(NULL, SIM_STRICT_FACTS_MAX * sizeof *strict->fact);
@@ -85,6 +112,7 @@ void sim_strict_configure(const struct sim *sim, struct gr_node_config *config)
     config->write_elements = gr_node_config_default().write_elements;
     config->lag_interval = gr_span_ms(1000);
     config->is_volatile = sim->strict.is_volatile;
+    config->is_available &= !sim->strict.is_conditional;
     if (sim->plan.keys > 0)
         return;
     if (sim->plan.seed % 5 != 0) // Clients wait less, and so ask more.
@@ -208,7 +236,8 @@ static void liveness(struct sim *sim)
     }
 }
 
-static void settle(struct sim *sim)
+// Waits for the voters and for the open operations.
+static void settle(struct sim *sim, bool checks_voters)
 {
     const char *what = NULL;
     int node = 0;
@@ -218,7 +247,7 @@ static void settle(struct sim *sim)
         what = sim_strict_unsettled(sim, &node, &partition);
     while ((what != NULL || sim->strict.open > 0 || sim->strict.guaranteed_ns == 0) &&
            pass_time(sim, end_ns, 4 * (int64_t)LOOK_MS));
-    if (what != NULL)
+    if (what != NULL && checks_voters)
         sim_oracle_fail(
             &sim->oracle, "all is quiet, and node %d %s partition %u", node, what, partition);
     for (int i = 0; i < sim->strict.count; i++)
@@ -228,8 +257,12 @@ static void settle(struct sim *sim)
 
 static void read_all(struct sim *sim)
 {
-    for (int i = 0; i < sim->strict.tags * sim->strict.keys && !sim->oracle.failed; i++) {
-        int tag = i / sim->strict.keys, key = i % sim->strict.keys;
+    const struct sim_strict *strict = &sim->strict;
+    int count = (strict->tags + strict->shared_tags) * SIM_STRICT_KEYS;
+    for (int i = 0; i < count && !sim->oracle.failed; i++) {
+        int tag = i / SIM_STRICT_KEYS, key = i % SIM_STRICT_KEYS;
+        if (tag < strict->tags && key >= strict->keys)
+            continue;
         int node = draw_node(sim, sim->core);
         enum gr_err err = insist(sim, node, tag, key, false);
         if (err != GR_OK)
@@ -272,12 +305,13 @@ static void quiet(struct sim *sim)
         continue;
     sim_heal(sim);
     sim_audit_rings(sim);
-    settle(sim);
+    settle(sim, !sim->strict.is_conditional); // A wrong reply says more than a missing voter.
     read_all(sim);
+    sim_shared_check(sim);
     if (!sim->oracle.failed)
         sim_strict_check_history(sim);
     await_silence(sim);
-    settle(sim);
+    settle(sim, true);
     if (sim->oracle.failed)
         return;
     if (sim->plan.keys > 0) {
@@ -293,10 +327,11 @@ static void quiet(struct sim *sim)
 void sim_strict_run(struct sim *sim)
 {
     struct sim_strict *strict = &sim->strict;
-    int ops = GR_MIN(sim->plan.ops, SIM_STRICT_OPS);
+    int ops = GR_MIN(sim->plan.ops, sim_strict_ops(strict));
     sim_push(sim, STRICT_TURN, -1, 30 * MS)->peer = -1;
     sim_push(sim, STRICT_HOST, -1, 0);
-    closing(sim);
+    if (!strict->is_conditional)
+        closing(sim);
     if (sim->oracle.failed)
         return;
     strict->count_max = strict->count + ops;

@@ -2,9 +2,9 @@
 //
 //   strict_voters-1  A strict dot belongs to one key, and has one value for each of its rows.
 //   strict_voters-2  A node refuses a partition only if faults have destroyed the rows of half of its voters, or
-//       every copy of a write that was on a majority of the disks.
+//       every copy of a write that was on a majority of the disks. A salvage before the first state counts as that.
 //   strict_voters-3  The numbers of a partition's writes skip ahead only after a refusal that the operator has accepted.
-//       Stores in memory need no operator.
+//       Stores in memory need no operator. Nor does a cluster without a pattern, once half of the replicas are lost.
 //   strict_voters-4  In a healthy cluster the voters become the owners, and no write stays pending.
 #include <string.h>
 
@@ -83,9 +83,15 @@ static unsigned nodes_of(const struct sim *sim, const struct gr_voter_set *set)
     return nodes;
 }
 
-// strict_voters-3. A run has far fewer writes than a range has numbers.
-static void note_restart(struct sim *sim, uint32_t number, uint64_t last)
+bool sim_strict_has_lost_half(const struct sim *sim, unsigned harmed)
 {
+    return 2 * __builtin_popcount(harmed) >= sim_n_least(sim, 0);
+}
+
+// strict_voters-3. A run has far fewer writes than a range has numbers.
+static void note_restart(struct sim *sim, uint32_t number, const struct gr_voter_row *row)
+{
+    uint64_t last = row->state.last;
     enum { RANGE_BITS = 20 };
     struct sim_strict_partition *partition = &sim->strict.partition[number];
     bool is_known = last >> RANGE_BITS == 0;
@@ -93,7 +99,15 @@ static void note_restart(struct sim *sim, uint32_t number, uint64_t last)
         is_known |= partition->range[i] == last >> RANGE_BITS;
     if (is_known)
         return;
-    if (!sim->strict.is_volatile && (!partition->is_accepted || !partition->was_refused))
+    bool lacks_pattern = false;
+    for (int n = 0; n < sim->node_count; n++)
+        lacks_pattern |= sim->strict.saved[n] != GR_PATTERN_STRICT;
+    bool is_justified =
+        (partition->is_accepted && partition->was_refused) ||
+        (lacks_pattern &&
+            (sim_strict_has_lost_half(sim, partition->harmed) ||
+                (!partition->has_served && row->promised.number >= GR_EPOCH_SALVAGED)));
+    if (!sim->strict.is_volatile && !is_justified)
         sim_oracle_fail(&sim->oracle, "partition %u restarts by itself", number);
     gr_assert(partition->restarts < SIM_STRICT_RESTARTS_MAX);
     partition->range[partition->restarts] = last >> RANGE_BITS;
@@ -115,7 +129,8 @@ void sim_strict_writing(struct sim *sim, int n, const struct gr_store_write *wri
         (unsigned long long)state->sequence, nodes_of(sim, &state->voters),
         nodes_of(sim, &state->next), (unsigned long long)state->ring,
         (unsigned long long)state->last, state->pending_count);
-    note_restart(sim, write->partition, state->last);
+    note_restart(sim, write->partition, write->voter);
+    sim->strict.partition[write->partition].has_served |= state->last > 0;
     sim_strict_ambush(sim, n);
 }
 
@@ -193,9 +208,17 @@ void sim_strict_check_refusal(struct sim *sim, int node, uint32_t partition)
     int latest = find_latest(sim, &rows), n_least = sim_n_least(sim, 0);
     const struct gr_strict_state *state = &rows.of[latest].state;
     unsigned harmed = sim->strict.partition[partition].harmed;
-    bool has_lost_rows = has_lost_half(sim, &rows, &state->voters, harmed) ||
-                         has_lost_half(sim, &rows, &state->next, harmed) ||
-                         (state->sequence == 0 && __builtin_popcount(harmed) * 2 >= n_least);
+    for (int n = 0; n < sim->node_count; n++) { // restart-2
+        if (!sim->ring.member[n].out || rows.of[n].state.sequence > 0)
+            continue;
+        rows.of[n].id = 0;
+        harmed |= 1U << n;
+    }
+    bool has_lost_rows =
+        has_lost_half(sim, &rows, &state->voters, harmed) ||
+        has_lost_half(sim, &rows, &state->next, harmed) ||
+        (state->sequence == 0 && (sim_strict_has_lost_half(sim, harmed) ||
+                                     rows.of[node].promised.number >= GR_EPOCH_SALVAGED));
     bool has_lost_writes = is_majority(harmed, n_least) &&
                            !have_writes(sim, UINT32_MAX, partition, rows.settled[latest]);
     sim_tell(sim, "node %d refuses partition %u", node, partition);

@@ -62,6 +62,8 @@ void sim_transactions_init(struct sim *sim)
         all->kinds = 1u << COUNT;
         all->pace_us *= 2; // the ledgers have fewer digits than there are operations
     }
+    if (sim->scenario == SIM_SCENARIO_SITES)
+        all->kinds |= 1u << COUNT;
     if (has_slow_blocks(sim)) {
         all->kinds |= 1u << BLOCK | 1u << COMMAND;
         all->hot_key = SIM_TX_REGISTER;
@@ -131,14 +133,16 @@ static void add_command(struct sim_transactions *all, struct sim_tx_op *op, enum
 }
 
 // Adds nothing if that ledger has used all its digits.
-static void add_entry(struct sim_transactions *all, struct sim_tx_op *op, uint32_t ledger)
+static void add_entry(struct sim *sim, struct sim_tx_op *op, uint32_t ledger)
 {
+    struct sim_transactions *all = &sim->transactions;
     if (all->digits[ledger] == SIM_TX_DIGITS)
         return;
     struct sim_tx_step *step = add(op, ledger == 0 ? SIM_TX_LEDGER : SIM_TX_LEDGERS, GR_VERB_ADD);
     step->type = ledger == 0 ? GR_TYPE_STRING : GR_TYPE_HASH;
     step->name = ledger == 0 ? 0 : (int)ledger - 1;
     step->number = INT64_C(1) << 2 * all->digits[ledger]++;
+    all->site_digits[sim_scenario_site(sim, op->node)][ledger] |= 3 * step->number;
 }
 
 static void draw_block(struct sim *sim, struct sim_tx_op *op, bool barrier)
@@ -157,7 +161,7 @@ static void draw_block(struct sim *sim, struct sim_tx_op *op, bool barrier)
             add(op, op->step[0].key, GR_VERB_LOCK)->op = GR_OP_COUNT;
     }
     if (!one_key && below(all, 2) == 0)
-        add_entry(all, op, below(all, 1 + SIM_TX_NAMES));
+        add_entry(sim, op, below(all, 1 + SIM_TX_NAMES));
 }
 
 static void draw_move(struct sim_transactions *all, struct sim_tx_op *op)
@@ -231,6 +235,7 @@ static void draw(struct sim *sim, struct sim_tx_op *op)
     enum kind kind = below(all, KINDS);
     while (!(all->kinds >> kind & 1))
         kind = below(all, KINDS);
+    kind = sim_scenario_site(sim, op->node) != 0 ? COUNT : kind;
     op->ordered = below(all, 8) == 0;
     if (kind == COMMAND) {
         add_command(all, op, draw_key(all));
@@ -251,7 +256,9 @@ static void draw(struct sim *sim, struct sim_tx_op *op)
         op->block = below(all, 2) == 0;
         for (int i = 0; i < 1 + op->block; i++)
             add_entry(
-                all, op, fields ? 1 + below(all, SIM_TX_NAMES) : below(all, 1 + SIM_TX_NAMES));
+                sim, op, fields ? 1 + below(all, SIM_TX_NAMES) : below(all, 1 + SIM_TX_NAMES));
+        if (fields && op->block && op->count > 0)
+            add(op, SIM_TX_LEDGERS, GR_VERB_EXPIRE)->ttl_ms = LONG_TTL_MS; // as a limiter does
     }
 }
 
@@ -288,6 +295,7 @@ static void send_step(struct sim *sim, struct sim_tx_op *op, int index)
                            step->verb == GR_VERB_ADD;
     step->expires = step->ttl_ms == 0 ? 0 : op->now + step->ttl_ms;
     step->state = SIM_SENT;
+    sim_transactions_note_stored(sim, step);
     struct gr_request request = {.op = step->op,
         .verb = step->verb,
         .key = sim->transactions.key[step->key],
@@ -452,6 +460,7 @@ static void begin_next(struct sim *sim, int c)
     bool is_anywhere = below(all, 4) == 0 || sim->scenario == SIM_SCENARIO_OWNERLESS;
     struct sim_tx_op op = {.client = c,
         .node = (int)below(all, is_anywhere ? (uint32_t)sim->node_count : all->client_nodes)};
+    op.node = sim_scenario_node_for(sim, c, op.node);
     if (!sim_node_up(sim, op.node) || !sim_clocks_know(sim, op.node) ||
         !sim_scenario_admits(sim, op.node, &op.must))
         return;
@@ -514,33 +523,6 @@ void sim_transactions_read_all(struct sim *sim)
 
 // ---- replies ---------------------------------------------------------------------------------
 
-static int64_t number_of(struct sim *sim, struct gr_bytes text)
-{
-    gr_number number = 0;
-    if (text.size > 0 && !gr_number_read_whole(text, &number))
-        sim_oracle_fail(&sim->oracle, "a transaction's client reads a value that is not a number");
-    return (int64_t)(number / GR_NUMBER_ONE);
-}
-
-static struct sim_tx_value shown_by(struct sim *sim, const struct gr_result *result)
-{
-    struct sim_tx_value shown = {.number = {number_of(sim, result->old_value)}};
-    if (result->op == GR_OP_GET && result->value.type != GR_TYPE_NONE)
-        shown =
-            (struct sim_tx_value){.type = result->value.type, .expires = result->value.expires.ms};
-    if (shown.type == GR_TYPE_STRING) {
-        shown.names = 1;
-        shown.number[0] = number_of(sim, gr_record_winner(&result->record)->value);
-    }
-    for (uint32_t i = 0; i < result->item_count; i++) {
-        int name = result->item[i].name.data[0] - 'a';
-        shown.names |= 1 << name;
-        shown.number[name] = result->item[i].rank != 0 ? (int64_t)result->item[i].rank
-                                                       : number_of(sim, result->item[i].value);
-    }
-    return shown;
-}
-
 static void keep_reply(struct sim *sim, struct sim_tx_step *step, const struct gr_result *result)
 {
     step->state = SIM_ANSWERED;
@@ -549,7 +531,8 @@ static void keep_reply(struct sim *sim, struct sim_tx_step *step, const struct g
     step->existed = result->existed;
     step->written = result->written;
     step->integer = result->integer;
-    step->shown = result->err == GR_OK ? shown_by(sim, result) : (struct sim_tx_value){0};
+    step->shown =
+        result->err == GR_OK ? sim_transactions_shown(sim, result) : (struct sim_tx_value){0};
 }
 
 static void end_operation(struct sim *sim, struct sim_tx_op *op)

@@ -12,13 +12,14 @@ enum sim_scenario {
     SIM_SCENARIO_ROLLING,   // one node after the other drains and restarts
     SIM_SCENARIO_OWNERLESS, // the owners of a counter are repeatedly cut off from two nodes
     SIM_SCENARIO_HANDOVER,  // one link is broken, or one node becomes slow but stays reachable
+    SIM_SCENARIO_SITES,     // two sites with local quorums, which may be cut off or have restarts
 };
 
-// Its history must be strictly serializable.
+// The history of each site must be strictly serializable.
 static inline bool sim_scenario_is_serial(enum sim_scenario scenario)
 {
     return scenario == SIM_SCENARIO_HEALTHY || scenario == SIM_SCENARIO_ROLLING ||
-           scenario == SIM_SCENARIO_HANDOVER;
+           scenario == SIM_SCENARIO_HANDOVER || scenario == SIM_SCENARIO_SITES;
 }
 
 enum sim_tx_key {
@@ -66,6 +67,7 @@ struct sim_tx_step {
     enum gr_err err;
     bool existed, written;
     int64_t integer;
+    int64_t stored; // of an increment of a ledger: the sum that all owners had when it was sent
     struct gr_dot follows;     // the key's latest write by a command when this step was decided
     struct sim_tx_value shown; // GET: the key; POP: the member; else the old string, if asked for
     int writes;              // dots that were assigned under this step's request id, in any attempt
@@ -133,8 +135,9 @@ struct sim_transactions {
     bool exceeds_write;    // one write cannot have all names of a key
     uint64_t attempts;
     int digits[1 + SIM_TX_NAMES];
-    int64_t used_ns[SIM_TX_KEYS];       // when an operation on the key last ended
-    struct gr_dot written[SIM_TX_KEYS]; // the latest write by a command or transaction
+    int64_t site_digits[2][1 + SIM_TX_NAMES]; // SIM_SCENARIO_SITES: the bits of each site's digits
+    int64_t used_ns[SIM_TX_KEYS];             // when an operation on the key last ended
+    struct gr_dot written[SIM_TX_KEYS];       // the latest write by a command or transaction
     struct sim_tx_write latest[SIM_NODES_MAX];
     // When the first plain SET of each key began that waited for failover_timeout, in the order of
     // events, or 0. That SET may be a concurrent write.
@@ -144,6 +147,8 @@ struct sim_transactions {
     int64_t change_ns;    // when the drain began, or the split last changed
     int splits, spanning; // the latter: operations that have `spans`
     bool split;
+    bool has_drains;
+    bool is_local; // the cluster's R and W are
 };
 
 static inline bool sim_tx_is_plain_set(const struct sim_tx_op *op)
@@ -186,6 +191,10 @@ bool sim_pipeline_shares_commit(const struct sim_tx_op *a, const struct sim_tx_o
 void sim_scenario_plan(struct sim *sim);
 void sim_scenario_act(struct sim *sim);
 void sim_scenario_link_up(struct sim *sim, int node);
+// The site of that node, or 0 unless the scenario is SIM_SCENARIO_SITES. Only site 0 uses all keys.
+int sim_scenario_site(const struct sim *sim, int node);
+// That node, or its counterpart at the client's site.
+int sim_scenario_node_for(const struct sim *sim, int client, int node);
 // The node takes requests from clients. *ret_must: they have to succeed.
 bool sim_scenario_admits(const struct sim *sim, int node, bool *ret_must);
 
@@ -193,6 +202,9 @@ bool sim_scenario_admits(const struct sim *sim, int node, bool *ret_must);
 // The number of the key's owners that have this write. All of them are running.
 int sim_transactions_owners_with(
     const struct sim *sim, enum sim_tx_key key, const struct gr_dot *dot);
+// Before a step is sent.
+void sim_transactions_note_stored(struct sim *sim, struct sim_tx_step *step);
+struct sim_tx_value sim_transactions_shown(struct sim *sim, const struct gr_result *result);
 void sim_transactions_named(struct sim *sim, int node, const struct gr_named *write);
 void sim_transactions_check_step(struct sim *sim, const struct sim_tx_op *op,
     const struct sim_tx_step *step, const struct gr_result *result);

@@ -14,8 +14,8 @@
 //       lock would not have.
 //   transactions_oracle-6  The limiter's counter never exists without a TTL.
 //   transactions_oracle-7  Every operation ends. Without failures it succeeds, and so it does while
-//       nodes drain and restart, and on a side without owners. Without failures W owners
-//       acknowledge it.
+//       nodes drain and restart. On a side without owners, a block that sets a TTL succeeds. Without
+//       failures W owners acknowledge it.
 //   transactions_oracle-8  A node without owners opens one share for each field, split and actor.
 //       An operation that is open when an owner's link comes up may open one more (ownerless-3).
 //   transactions_oracle-9  Without failures, an operation succeeds only after W owners have the
@@ -23,6 +23,10 @@
 //   transactions_oracle-10  Without failures, a pipelined transaction writes only after the earlier ones of
 //       its client have written all their other keys.
 //   transactions_oracle-11  A transaction that succeeds has run all its valid commands.
+//   transactions_oracle-12  With local quorums and no failures, an increment takes less than a round trip to
+//       the other site.
+//   transactions_oracle-13  No total is invented. While the owners are cut off, the reply to a single increment
+//       includes what all of them had stored when it was sent. `conditional = available` gives that up.
 //
 // Rule 3 excuses an increment whose last copy a fault has destroyed (copies-1).
 #include "sim/world.h"
@@ -30,6 +34,33 @@
 static int number_of(const struct sim *sim, const struct sim_tx_op *op)
 {
     return (int)(op - sim->transactions.op);
+}
+
+static int64_t parse_number(struct sim *sim, struct gr_bytes text)
+{
+    gr_number number = 0;
+    if (text.size > 0 && !gr_number_read_whole(text, &number))
+        sim_oracle_fail(&sim->oracle, "a transaction's client reads a value that is not a number");
+    return (int64_t)(number / GR_NUMBER_ONE);
+}
+
+struct sim_tx_value sim_transactions_shown(struct sim *sim, const struct gr_result *result)
+{
+    struct sim_tx_value shown = {.number = {parse_number(sim, result->old_value)}};
+    if (result->op == GR_OP_GET && result->value.type != GR_TYPE_NONE)
+        shown =
+            (struct sim_tx_value){.type = result->value.type, .expires = result->value.expires.ms};
+    if (shown.type == GR_TYPE_STRING) {
+        shown.names = 1;
+        shown.number[0] = parse_number(sim, gr_record_winner(&result->record)->value);
+    }
+    for (uint32_t i = 0; i < result->item_count; i++) {
+        int name = result->item[i].name.data[0] - 'a';
+        shown.names |= 1 << name;
+        shown.number[name] = result->item[i].rank != 0 ? (int64_t)result->item[i].rank
+                                                       : parse_number(sim, result->item[i].value);
+    }
+    return shown;
 }
 
 static int writes_of(const struct sim_tx_op *op, unsigned keys)
@@ -47,10 +78,10 @@ static void check_register(
     const struct sim_node *host = &sim->node[node];
     struct sim_tx_write *latest = &sim->transactions.latest[node];
     uint32_t partition = gr_ring_partition(&sim->ring, write->key.slot);
-    if (sim_tx_is_plain_set(op) || sim->transactions.draining == node ||
+    if (gr_actor_compare(write->dot.actor, host->config.actor) != 0 || sim_tx_is_plain_set(op) ||
+        sim->transactions.draining == node ||
         gr_ring_position(&sim->ring, partition, (uint16_t)node) < 0 ||
-        !gr_node_shows(host->node, partition) ||
-        gr_actor_compare(write->dot.actor, host->config.actor) != 0)
+        !gr_node_shows(host->node, partition))
         return;
     if (gr_actor_compare(latest->dot.actor, write->dot.actor) == 0 &&
         !gr_context_covers(&write->seen, &latest->dot))
@@ -129,15 +160,65 @@ void sim_transactions_named(struct sim *sim, int node, const struct gr_named *wr
 
 static bool must_succeed(const struct sim *sim, const struct sim_tx_op *op)
 {
-    return op->must && (sim->scenario != SIM_SCENARIO_OWNERLESS || op->final ||
-                           op->began_ns > sim->transactions.change_ns);
+    if (sim->scenario != SIM_SCENARIO_OWNERLESS || op->final)
+        return op->must;
+    return op->must && op->began_ns > sim->transactions.change_ns &&
+           (op->block || sim_is_available(sim));
+}
+
+// Of the counter or the field that the step increments.
+static int64_t total_of(const struct gr_record *ledger, const struct sim_tx_step *step)
+{
+    const uint8_t name = (uint8_t)('a' + step->name);
+    const struct gr_record *row = gr_folder_find(ledger, step->type, gr_bytes(&name, 1));
+    const struct gr_sibling *agreed = gr_record_winner(row); // sums-1
+    gr_number sum = 0;
+    if (agreed != NULL && !gr_number_read_whole(agreed->value, &sum))
+        return 0;
+    return (int64_t)((sum + gr_score_increments(row)) / GR_NUMBER_ONE);
+}
+
+// transactions_oracle-13. The ledgers only grow, and this scenario destroys no data.
+void sim_transactions_note_stored(struct sim *sim, struct sim_tx_step *step)
+{
+    if (sim->scenario != SIM_SCENARIO_OWNERLESS || step->verb != GR_VERB_ADD)
+        return;
+    const struct gr_key *key = &sim->transactions.key[step->key];
+    const uint16_t *owner = gr_ring_owners(&sim->ring, gr_ring_partition(&sim->ring, key->slot));
+    struct gr_arena arena = {0};
+    step->stored = INT64_MAX;
+    for (int i = 0; i < sim->ring.n; i++) {
+        struct gr_record stored = GR_RECORD_NOTHING;
+        enum gr_err err = sim_disk_read(&sim->node[owner[i]].disk, key, &arena, &stored);
+        gr_assert(err == GR_OK || err == GR_ERR_NOT_FOUND);
+        step->stored = GR_MIN(step->stored, total_of(&stored, step));
+    }
+    gr_arena_deinit(&arena);
+}
+
+// Under faults, a site can have any number of the owners.
+static int write_quorum(const struct sim *sim, int node)
+{
+    if (!sim->transactions.is_local)
+        return sim->node[node].config.w;
+    return sim->scenario == SIM_SCENARIO_SITES ? sim->ring.n / sim->plan.sites / 2 + 1 : 1;
+}
+
+// transactions_oracle-12.
+static void check_latency(struct sim *sim, const struct sim_tx_op *op)
+{
+    bool increments =
+        !op->block && op->step[0].op == GR_OP_UPDATE && op->step[0].verb == GR_VERB_ADD;
+    if (increments && sim->now - op->began_ns >= 2000 * (int64_t)sim->plan.wide_us)
+        sim_oracle_fail(&sim->oracle, "the increment of operation %d waits for the other site",
+            number_of(sim, op));
 }
 
 // `step` is NULL for a commit or an abort.
 void sim_transactions_check_step(struct sim *sim, const struct sim_tx_op *op,
     const struct sim_tx_step *step, const struct gr_result *result)
 {
-    int number = number_of(sim, op), w = sim->node[op->node].config.w;
+    int number = number_of(sim, op), w = write_quorum(sim, op->node);
     bool restarts =
         (result->aborted && result->err == GR_ERR_RESTART) || sim_pipeline_is_cut_short(op, result);
     if (must_succeed(sim, op) && result->err != GR_OK && result->err != GR_ERR_WRONG_TYPE &&
@@ -153,6 +234,10 @@ void sim_transactions_check_step(struct sim *sim, const struct sim_tx_op *op,
         result->primaries < w)
         sim_oracle_fail(
             &sim->oracle, "operation %d counts a fallback node, and no owner has failed", number);
+    if (step != NULL && step->stored > 0 && !op->block && !sim_is_available(sim) &&
+        result->integer < step->stored + step->number)
+        sim_oracle_fail(&sim->oracle, "operation %d invents the total %lld; all owners had %lld",
+            number, (long long)result->integer, (long long)step->stored);
     if (step == NULL || step->key != SIM_TX_LIMITER)
         return;
     bool immortal = step->op == GR_OP_GET
@@ -184,6 +269,8 @@ static void check_earlier_write(
 
 void sim_transactions_check_end(struct sim *sim, const struct sim_tx_op *op)
 {
+    if (sim->scenario == SIM_SCENARIO_SITES)
+        check_latency(sim, op);
     if (op->outcome == GR_REJECTED && writes_of(op, ~0u) > 0)
         sim_oracle_fail(
             &sim->oracle, "operation %d is rejected after it has written", number_of(sim, op));
@@ -206,9 +293,7 @@ void sim_transactions_check_end(struct sim *sim, const struct sim_tx_op *op)
 
 static bool has_entry(const struct gr_record *ledger, const struct sim_tx_step *step)
 {
-    const uint8_t name = (uint8_t)('a' + step->name);
-    const struct gr_record *row = gr_folder_find(ledger, step->type, gr_bytes(&name, 1));
-    return gr_score_increments(row) / GR_NUMBER_ONE / step->number % 4 != 0;
+    return total_of(ledger, step) / step->number % 4 != 0;
 }
 
 static struct sim_copies read_ledger(struct sim *sim, int key, struct gr_arena *arena)
@@ -242,7 +327,7 @@ void sim_transactions_loss_end(struct sim *sim, struct sim_loss *loss)
         struct sim_copies after = read_ledger(sim, key, &loss->arena);
         for (struct sim_tx_op *op = all->op; op < all->op + all->count; op++)
             for (struct sim_tx_step *step = op->step; step < op->step + op->count; step++)
-                if ((int)step->key == key && !op->final)
+                if ((int)step->key == key && step->verb == GR_VERB_ADD)
                     compare_entry(step, &loss->before[key - SIM_TX_LEDGER], &after, loss->excuse);
     }
 }
@@ -304,7 +389,7 @@ void sim_transactions_audit(struct sim *sim)
             sim_oracle_fail(&sim->oracle, "operation %d never ends", number_of(sim, op));
     for (const struct sim_tx_op *op = all->op; op < all->op + all->count; op++)
         for (int i = 0; i < op->count && !op->final; i++)
-            if (op->step[i].key >= SIM_TX_LEDGER)
+            if (op->step[i].key >= SIM_TX_LEDGER && op->step[i].verb == GR_VERB_ADD)
                 audit_entry(sim, op, &op->step[i]);
     if (sim->scenario == SIM_SCENARIO_OWNERLESS)
         audit_shares(sim);

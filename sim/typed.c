@@ -123,20 +123,29 @@ static void describe(struct sim *sim, int node, struct sim_typed_op *op)
 {
     const struct gr_node_config *config = &sim->node[node].config;
     bool plain = op->verb == GR_VERB_SET && !op->nx;
+    bool is_old = op->ticketed && config->spoken < GR_SPOKEN_TERMS;
+    bool is_agreed = op->once.counter != 0 && !is_old;
+    uint8_t majority = is_agreed ? sim->ring.n / 2 + 1 : 0;
+    if (op->once.counter == 0)
+        op->has_old_token = is_old;
     op->request = (struct sim_op){.kind = op->reads ? SIM_GET
                                           : plain   ? SIM_SET
                                                     : SIM_DEL,
-        .only_adds = op->verb == GR_VERB_ADD || op->verb == GR_VERB_INSERT,
+        .only_adds = (op->verb == GR_VERB_ADD && !is_agreed) || op->verb == GR_VERB_INSERT,
+        .returns_total =
+            op->verb == GR_VERB_ADD || (op->verb == GR_VERB_INSERT && op->type == GR_TYPE_LIST),
+        .may_be_conditional = is_agreed || op->nx || op->verb == GR_VERB_POP ||
+                              op->verb == GR_VERB_EXPIRE || op->verb == GR_VERB_PERSIST,
         .increments = op->verb == GR_VERB_ADD,
         .mixed_types = op->key == SIM_KEY_MIXED,
-        .has_token = op->ticketed,
+        .has_token = is_old,
         .may_degrade = op->verb == GR_VERB_DELETE || op->verb == GR_VERB_REMOVE ||
                        op->verb == GR_VERB_EXPIRE || op->verb == GR_VERB_PERSIST ||
                        ((op->nx || op->verb == GR_VERB_POP) && sim_is_available(sim)),
         .dot = op->once,
         .key = -1,
         .partition = gr_ring_partition(&sim->ring, sim->typed.key[op->key].slot),
-        .r = config->r,
+        .r = GR_MAX(config->r, majority),
         .w = config->w,
         .node = node,
         .first_ring = sim_first_ring(sim),
@@ -294,7 +303,10 @@ void sim_typed_result(struct sim *sim, int node, const struct gr_result *result)
     gr_assert(op->open[node] > 0);
     op->open[node]--;
     op->open_ns[node] = op->latest_ns[node];
-    if (!op->flush && !op->request.overlaps)
+    bool is_too_old = op->has_old_token && !op->request.has_token; // after the switchover
+    if (is_too_old && !op->request.overlaps && result->err == GR_OK)
+        sim_oracle_fail(&sim->oracle, "typed %d has a token from before the switchover", number);
+    if (!op->flush && !op->request.overlaps && !is_too_old)
         sim_progress_end(sim, &op->request, "typed", number, result);
     // A node with no link and a failed store keeps the watermarks in memory, and passes them on later.
     if (op->flush && result->outcome == GR_INDETERMINATE)
@@ -304,7 +316,8 @@ void sim_typed_result(struct sim *sim, int node, const struct gr_result *result)
         return;
     }
     bool inserts = op->verb == GR_VERB_INSERT; // is done when it is said to be (edit-1)
-    op->done |= result->outcome == GR_DONE && (result->written || inserts || op->flush);
+    op->done |=
+        result->outcome == GR_DONE && (result->written || inserts || op->flush || op->ticketed);
     if (op->verb == GR_VERB_REMOVE &&
         result->integer == 0) // decide-7: it leaves hidden types alone
         op->last = (struct sim_typed_set){0};

@@ -30,17 +30,21 @@ struct sim_typed_op {
     bool heard; // by all members, of one ring
     bool nx;
     bool reads;               // instead: a section of the key is read
+    gr_number sum;            // that its agreed write has (sums-1)
     int popped;               // POP of a list: the command whose element it has returned, plus 1
     uint8_t names;            // a bit each
     int digit;                // ADD
     struct gr_dot once;       // ADD: its ticket
     bool ticketed;            // ADD: it asks for one first, and is sent again
+    bool has_old_token;       // ADD: it has asked for it before the switchover
     int sent, rejected;       // how often, not counting that
     bool done;                // it was written, and acknowledged
     int ended;                // how many commands there were when it was answered; 0: it was not
     int over;                 // likewise, or when its node crashed
     uint64_t began, answered; // in the order of all events
     int64_t expires_ms;       // EXPIRE
+    int64_t began_ms;         // no timestamp of its write is earlier
+    int64_t marked_ms;        // DELETE: the timestamp of its marker, or 0
     bool armed;               // a flush or a plain SET may have begun to remove writes
     bool counted;             // ADD with a ticket: an owner has executed it
     struct sim_op request;    // its latest request, for progress.c
@@ -115,6 +119,7 @@ void sim_typed_succeeds(struct sim *sim, int number);
 // An update has read; of any client, or of a node itself.
 void sim_typed_saw(struct sim *sim, const struct gr_request *request, const struct gr_result *read);
 // A node is about to remove a key as expired, or to write to its disk. The key can be any.
+void sim_typed_agreed(struct sim *sim, const struct gr_named *write);
 void sim_typed_expires(struct sim *sim, const struct gr_key *key);
 void sim_typed_writing(struct sim *sim, const struct gr_store_write *write);
 // With --verbose, prints which writes a node's disk has of that key, if it is a typed key.

@@ -10,8 +10,10 @@
 //   typed_oracle-3  An acknowledged write is present, unless a command that replaces it may have seen it.
 //       This is also checked on the disks just before anything that removes writes without reading them:
 //       a flush, a plain SET, the removal of an expired key, or an increment with a token.
+//       The marker of a delete hides the writes with earlier timestamps, and so permits their removal.
 //   typed_oracle-4  A write that an acknowledged command read and replaced is absent. An attempt that
 //       has lost its lock replaces nothing (solo-2). Nor does one that its coordinator has refused (route-2).
+//       An increment can remain in the sum that a concurrent increment with a token has written (sums-1).
 //   typed_oracle-5  No spent share (one that a reset has fully observed) remains for an incarnation that
 //       is still running. A share that it opened without an owner waits for the horizon (ownerless-2).
 //   typed_oracle-6  A flush that all members answered removes everything that was acknowledged before it
@@ -31,15 +33,24 @@
 static bool decode_row(const struct sim_typed *typed, enum sim_typed_key key, enum gr_type type,
     int name, const struct gr_record *row, uint8_t ret[SIM_TYPED_OPS_MAX])
 {
-    gr_number sum = 0;
+    gr_number sum = 0, agreed = 0;
     for (uint32_t i = 0; i < row->count; i++) {
+        uint64_t writer = row->sibling[i].origin.id.number & ~GR_ORIGIN_FLAGS;
+        if (gr_sibling_is_marker(&row->sibling[i]))
+            continue;
         if (row->sibling[i].share) {
             struct gr_share share = gr_share_read(&row->sibling[i]);
             sum += gr_share_worth(&share) / GR_NUMBER_ONE;
-        } else {
-            ret[row->sibling[i].origin.id.number & ~GR_ORIGIN_CONDITIONAL] |= (uint8_t)(1u << name);
+        } else if (typed->op[writer].verb != GR_VERB_ADD) {
+            ret[writer] |= (uint8_t)(1u << name);
+        } else { // sums-1
+            gr_number value = typed->op[writer].sum;
+            if (!row->sibling[i].bare && !gr_number_read_whole(row->sibling[i].value, &value))
+                return false;
+            agreed = GR_MAX(agreed, value / GR_NUMBER_ONE);
         }
     }
+    sum += agreed;
     for (int i = 0; i < typed->count && sum > 0; i++) { // by rising digits
         const struct sim_typed_op *op = &typed->op[i];
         if (op->verb != GR_VERB_ADD || op->key != key || op->names != 1u << name)
@@ -65,6 +76,16 @@ struct sim_typed_set sim_typed_decode(
         set.unsound |= !decode_row(typed, key, at->type, name, &at->record, set.names);
     }
     return set;
+}
+
+// A read for a TTL update shows a sum without its value.
+void sim_typed_agreed(struct sim *sim, const struct gr_named *write)
+{
+    struct sim_typed_op *op = &sim->typed.op[write->id.number];
+    const struct gr_sibling *sum = gr_record_winner(write->agreed);
+    if (op->verb == GR_VERB_ADD && gr_key_equal(&write->key, &sim->typed.key[op->key]) &&
+        sum != NULL && !gr_number_read_whole(sum->value, &op->sum))
+        sim_oracle_fail(&sim->oracle, "typed %d agrees on no sum", (int)write->id.number);
 }
 
 void sim_typed_trace(struct sim *sim, int node, const struct gr_key *key)
@@ -156,7 +177,8 @@ void sim_typed_saw(struct sim *sim, const struct gr_request *request, const stru
     struct sim_typed *typed = &sim->typed;
     if (request->verb == GR_VERB_PURGE && read->value.due)
         sim_typed_expires(sim, &request->key);
-    if (request->ticket < TYPED_TICKET || request->verb == GR_VERB_PURGE)
+    if (request->ticket < TYPED_TICKET || request->verb == GR_VERB_PURGE ||
+        gr_bucket_is_hidden(request->key.bucket))
         return;
     int number = (int)(request->ticket - TYPED_TICKET);
     struct sim_typed_op *op = &typed->op[number];
@@ -169,13 +191,15 @@ void sim_typed_saw(struct sim *sim, const struct gr_request *request, const stru
     struct sim_typed_set saw = sim_typed_decode(typed, op->key, &state);
     if (saw.unsound)
         sim_oracle_fail(&sim->oracle, "typed %d reads a sum that no increments make", number);
+    for (int i = 0; i < typed->count; i++)
+        op->saw.names[i] |= saw.names[i];
+    if (op->ticketed) // A retry reads too, and replaces nothing.
+        return;
     if (op->attempt != request->transaction.number || op->attempt == 0) // typed_oracle-4
         op->attempt_saw = (struct sim_typed_set){0};
     op->attempt = request->transaction.number;
-    for (int i = 0; i < typed->count; i++) {
-        op->saw.names[i] |= saw.names[i];
+    for (int i = 0; i < typed->count; i++)
         op->attempt_saw.names[i] |= saw.names[i];
-    }
     sim_typed_note_misread(sim, op);
     if (op->verb == GR_VERB_ADD && op->key != SIM_KEY_MIXED)
         return; // it replaces nothing
@@ -189,16 +213,32 @@ void sim_typed_saw(struct sim *sim, const struct gr_request *request, const stru
     op->state = gr_record_copy(&sim->oracle.arena, &state, false);
     op->shown = read->value.type;
     const struct gr_sibling *winner = gr_record_winner(read->merged);
-    op->winner = winner == NULL ? -1 : (int)(winner->origin.id.number & ~GR_ORIGIN_CONDITIONAL);
+    op->winner = winner == NULL ? -1 : (int)(winner->origin.id.number & ~GR_ORIGIN_FLAGS);
 }
 
-// An increment with a token reports no read. Its first write removes hidden and expired data.
+// typed_oracle-3. A marker is about to be stored.
+static void note_markers(struct sim *sim, const struct gr_record *record)
+{
+    for (uint32_t i = 0; i < record->count; i++) {
+        const struct gr_origin *origin = &record->sibling[i].origin;
+        if (!gr_sibling_is_marker(&record->sibling[i]) || origin->id.run != TYPED_TICKET)
+            continue;
+        struct sim_typed_op *op = &sim->typed.op[origin->id.number & ~GR_ORIGIN_FLAGS];
+        if (op->marked_ms == 0)
+            sim_typed_check(sim, op->key, true);
+        op->marked_ms = gr_hybrid_ms(origin->time);
+    }
+}
+
+// The first write of an increment with a token removes hidden and expired data.
 void sim_typed_writing(struct sim *sim, const struct gr_store_write *write)
 {
     struct sim_typed *typed = &sim->typed;
     const struct gr_record *record =
         write->pending != NULL ? &write->pending->slice : write->record;
     const struct gr_key *key = write->pending != NULL ? &write->pending->key : &write->key;
+    if (typed->on && record != NULL)
+        note_markers(sim, record);
     if (!typed->on || record == NULL || !gr_key_equal(key, &typed->key[SIM_KEY_MIXED]))
         return;
     struct gr_record string = {.sibling = record->sibling, .count = record->count};
@@ -298,6 +338,17 @@ static void note_flush(
         note_removal(fate, by, number, name);
 }
 
+// typed_oracle-4.
+static bool is_in_unseen_sum(
+    const struct sim_typed *typed, const struct sim_typed_op *by, int number)
+{
+    for (int i = 0; i < typed->count && typed->op[number].verb == GR_VERB_ADD; i++)
+        if (typed->op[i].sum != 0 && typed->op[i].saw.names[number] != 0 &&
+            by->last.names[i] == 0 && i != number)
+            return true;
+    return false;
+}
+
 static struct fate find_fate(const struct sim_typed *typed, int number, int name)
 {
     const struct sim_typed_op *write = &typed->op[number];
@@ -309,9 +360,10 @@ static struct fate find_fate(const struct sim_typed *typed, int number, int name
         const struct sim_typed_op *by = &typed->op[i];
         if (by->flush && by->rejected == 0)
             note_flush(&fate, typed, i, number, name);
+        bool saw = by->saw.names[number] >> name & 1;
+        fate.read |= by->sum != 0 && saw && write->verb != GR_VERB_ADD; // sums-1
         if (by->flush || by->key != write->key || by->rejected > 0)
             continue;
-        bool saw = by->saw.names[number] >> name & 1;
         // decide-1. A TTL update keeps the value that it has read, but not the siblings that this hides.
         fate.read |= (by->verb == GR_VERB_EXPIRE || by->verb == GR_VERB_PERSIST) &&
                      write->verb == GR_VERB_SET && saw && by->winner != number;
@@ -321,10 +373,13 @@ static struct fate find_fate(const struct sim_typed *typed, int number, int name
         // A plain SET reads nothing: it has seen at most what began before it ended.
         if (by->verb == GR_VERB_SET && !by->nx && by->armed && (by->over == 0 || number < by->over))
             fate.unread = SIM_EXCUSED_OVERWRITE;
+        if (write->began_ms <= by->marked_ms)
+            fate.unread = SIM_EXCUSED_OVERWRITE;
         // Which data is hidden depends on the read, and the command decides on its last one.
         const struct sim_typed_set *removed =
             replaces_shown(by, write, number, name) ? &by->attempt_saw : &by->last;
-        if ((removed->names[number] >> name & 1) && by->done)
+        if ((removed->names[number] >> name & 1) && by->done &&
+            !is_in_unseen_sum(typed, by, number))
             note_removal(&fate, by, number, name);
     }
     return fate;
@@ -373,6 +428,7 @@ void sim_typed_begins(struct sim *sim, int number)
     struct sim_typed *typed = &sim->typed;
     struct sim_typed_op *op = &typed->op[number];
     op->began = sim_order(sim);
+    op->began_ms = GR_MAX(sim_wall(sim).ms - sim_skew_ms_max(sim), 1);
     if (op->verb == GR_VERB_SET && !op->nx)
         sim_typed_check(sim, op->key, true);
     op->armed = !op->flush;

@@ -170,6 +170,13 @@ static void emit(void *host, const struct gr_effect *effect)
     if (node->crash_after > 0)
         node->crash_after--;
     sim_note(sim, (uint64_t)effect->type << 8 | (uint64_t)n);
+    struct gr_effect chosen = {.type = GR_EFFECT_NAMED};
+    if (effect->type == GR_EFFECT_NAMED && effect->named->agreed != NULL) {
+        chosen.named = sim_agreed_named(sim, effect->named, &n);
+        if (chosen.named == NULL)
+            return;
+        effect = &chosen;
+    }
     if (sim->scenario != SIM_SCENARIO_NONE && sim_writers_effect(sim, n, effect))
         return;
     switch (effect->type) {
@@ -195,18 +202,18 @@ static void emit(void *host, const struct gr_effect *effect)
         sim_rings_say(sim, n, effect);
         break;
     case GR_EFFECT_NAMED:
-        if (gr_actor_is_strict(effect->named->dot.actor)) {
-            sim_strict_named(sim, effect->named);
-            break;
-        }
         if (effect->named->id.run == TRANSACTION_TICKET)
             sim_transactions_named(sim, n, effect->named);
         else
             sim_oracle_named(&sim->oracle, n, effect->named);
+        if (effect->named->id.run == TYPED_TICKET && effect->named->agreed != NULL)
+            sim_typed_agreed(sim, effect->named);
         if (effect->named->id.run == 0)
             sim_typed_expires(sim, &effect->named->key);
         break;
     case GR_EFFECT_SAW:
+        if (sim->strict.is_conditional)
+            sim_strict_saw(sim, &effect->command->request);
         if (effect->result->merged == NULL || effect->ticket >= STRICT_TICKET)
             break;
         sim_progress_saw(sim, &effect->command->request, effect->result);
@@ -242,6 +249,7 @@ void sim_step(struct sim *sim, int n, struct gr_event *event)
         sim_crash(sim, n);
         return;
     }
+    sim->strict.is_old_copy[n] &= host->disk.synced < sim->strict.revealed[n];
     sim_staleness_check(sim, n);
     sim_progress_step(sim, n);
     if (sim->strict.on)
@@ -369,8 +377,7 @@ void sim_start(struct sim *sim, int n)
     uint64_t bits = gr_random_next(&random) & 0xffffffff;
     sim_horizon_start(sim, n, bits);
     // An epoch names its coordinator by the run, so two nodes must not share one.
-    host->config.run =
-        sim->strict.on ? (host->life + 1) * SIM_NODES_MAX + (uint64_t)n : host->life + 1;
+    host->config.run = (host->life + 1) * SIM_NODES_MAX + (uint64_t)n;
     host->config.blank = first;
     bool awaits_links = !first && sim_is_rolling(sim);
     host->config.service = awaits_links ? GR_SERVICE_STARTING : GR_SERVICE_READY;

@@ -260,8 +260,9 @@ struct sim {
     struct sim_transactions transactions;
     struct sim_writers writers;
     struct sim_strict strict;
-    int64_t latest_ms;   // the highest time that any node has had
-    struct gr_ring ring; // the latest; borrowed from `rings`
+    struct sim_proposal *proposals; // that are not known to be chosen, the latest first
+    int64_t latest_ms;              // the highest time that any node has had
+    struct gr_ring ring;            // the latest; borrowed from `rings`
     struct sim_ring rings[SIM_RINGS_MAX];
     int ring_count, latest;
     struct sim_said said[SIM_NODES_MAX];
@@ -316,7 +317,8 @@ struct sim {
 // Nodes restart in turn, and their links behave like real ones.
 static inline bool sim_is_rolling(const struct sim *sim)
 {
-    return sim->scenario == SIM_SCENARIO_ROLLING || sim->strict.is_gentle;
+    return sim->scenario == SIM_SCENARIO_ROLLING || sim->scenario == SIM_SCENARIO_SITES ||
+           sim->strict.is_gentle || sim->strict.is_mild;
 }
 
 // phases.c
@@ -454,6 +456,12 @@ void sim_audit_silent_loss(struct sim *sim);
 
 // salvage.c: what `gramme verify` would find in the store of a node.
 void sim_audit_store(struct sim *sim, int node);
+
+// agreed.c
+// Takes the report of an agreed write. Once it is chosen, the result is its proposal, and *node that of the proposal.
+const struct gr_named *sim_agreed_named(struct sim *sim, const struct gr_named *write, int *node);
+// False: that fault would destroy the last trace of a partition's agreement. That is a new cluster, with new numbers.
+bool sim_agreed_may_lose_disk(struct sim *sim, int node, enum sim_fault fault);
 
 // audit.c
 void sim_audit_reply(struct sim *sim, int node, const struct gr_result *result);

@@ -4,6 +4,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "core/replica/replica.h"
 #include "test/trio_slow.h"
 #include "wire/disk/disk.h"
 #include "wire/peer/frame.h"
@@ -147,6 +148,25 @@ static void emit(void *arg, const struct gr_effect *effect)
     }
 }
 
+// Plays the part of members/doubt.c for trio_pause.
+static void set_wall(struct host *host, struct gr_event *event)
+{
+    if (host->pause.is_pending && event->type == GR_EVENT_MESSAGE &&
+        gr_hybrid_ms(event->message->hybrid) > trio_wall(host).ms + 1000) {
+        host->pause.is_pending = false;
+        host->pause.doubts_until = gr_instant_after(trio.now, gr_span_ms(TRIO_DOUBT_MS));
+    }
+    if (host->pause.doubts_until.ns != 0 &&
+        gr_instant_reached(trio.now, host->pause.doubts_until)) {
+        host->pause.doubts_until.ns = 0;
+        host->skew_ms += host->pause.ms;
+        host->pause.trusted_from.ms = host->pause.ms > 0 ? trio_wall(host).ms : 0;
+    }
+    event->wall = trio_wall(host);
+    event->doubts_time = host->pause.doubts_until.ns != 0;
+    event->trusted_from = host->pause.trusted_from;
+}
+
 static void settle(void)
 {
     while (trio.queue.count > 0) {
@@ -158,7 +178,7 @@ static void settle(void)
         gr_list_remove(&trio.queue, &next->link);
         struct gr_sink sink = {emit, &trio.host[next->node]};
         next->event.now = trio.now;
-        next->event.wall = trio_wall(&trio.host[next->node]);
+        set_wall(&trio.host[next->node], &next->event);
         if (next->event.type != GR_EVENT_MESSAGE || trio.host[next->node].up[next->event.peer])
             gr_node_step(trio.host[next->node].node, &next->event, &sink);
         gr_arena_deinit(&next->arena);
@@ -334,6 +354,16 @@ void trio_mute(int node, bool mutes)
         trio_mute_link(n, node, mutes);
 }
 
+void trio_pause(int node, int64_t ms)
+{
+    struct host *host = &trio.host[node];
+    gr_assert(host->pause.doubts_until.ns == 0);
+    host->skew_ms -= ms;
+    host->pause.ms = ms;
+    host->pause.is_pending = true;
+    host->pause.trusted_from.ms = 0;
+}
+
 void trio_skew(int node, int64_t ms)
 {
     trio.host[node].skew_ms = ms;
@@ -417,6 +447,12 @@ void trio_share_host(int a, int b)
     gr_ring_find_sites(&trio.ring);
 }
 
+void trio_share_site(int a, int b)
+{
+    trio.ring.member[a].site[0] = trio.ring.member[b].site[0] = 's';
+    gr_ring_find_sites(&trio.ring);
+}
+
 void trio_withhold_reports(int node)
 {
     trio.host[node].uninformed = true;
@@ -448,6 +484,14 @@ void trio_horizon(void)
 const struct gr_node *trio_node(int node)
 {
     return trio.host[node].node;
+}
+
+void trio_leave_gap(int node, const char *key)
+{
+    struct gr_node *owner = trio.host[node].node;
+    struct gr_keyop op = {.key = gr_key_make(gr_bytes_text("default"), gr_bytes_text(key))};
+    op.partition = gr_ring_partition(owner->ring, op.key.slot);
+    gr_dots_give(owner, &op, &(struct gr_drawn){.dot = gr_dot_draw(owner, op.partition)});
 }
 
 struct gr_record trio_stored(int node, const char *key)
@@ -516,7 +560,8 @@ void trio_open(struct gr_ring first_ring, struct gr_node_config config, trio_wat
     trio_heal();
 }
 
-static void begin(uint32_t partitions, uint8_t owners, uint8_t quorum, enum gr_canary canary)
+static void begin(
+    uint32_t partitions, uint8_t owners, uint8_t quorum, enum gr_canary canary, bool skips_terms)
 {
     struct gr_ring first_ring;
     gr_ring_init(&first_ring, partitions, owners,
@@ -526,6 +571,7 @@ static void begin(uint32_t partitions, uint8_t owners, uint8_t quorum, enum gr_c
     struct gr_node_config config = gr_node_config_default();
     config.r = config.w = quorum;
     config.canary = canary;
+    config.skips_terms = skips_terms;
     trio_open(first_ring, config, NULL);
     trio_pass(MEND_MS);
 }
@@ -557,7 +603,7 @@ void trio_anew_with_partitions(uint32_t partitions, uint8_t owners)
 {
     struct gr_node_config config = trio.host[A].config;
     trio_close();
-    begin(partitions, owners, config.r, config.canary);
+    begin(partitions, owners, config.r, config.canary, config.skips_terms);
 }
 
 void trio_anew_with(uint8_t owners)
@@ -567,5 +613,5 @@ void trio_anew_with(uint8_t owners)
 
 void trio_open_story(uint8_t quorum, enum gr_canary canary)
 {
-    begin(PARTITIONS, TRIO, quorum, canary);
+    begin(PARTITIONS, TRIO, quorum, canary, false);
 }

@@ -41,9 +41,15 @@ void trio_copy_disk(int node);        // there is one copy at a time
 void trio_restore_disk(int node);     // it restarts with that copy, and the copy is freed
 void trio_mute(int node, bool mutes); // its links stay up, and lose all messages
 void trio_skew(int node, int64_t ms); // its clock is so far ahead
+// Its clock falls behind by `ms`. The next message whose time is ahead begins a doubt, which corrects the
+// clock after TRIO_DOUBT_MS.
+enum { TRIO_DOUBT_MS = 20 };
+void trio_pause(int node, int64_t ms);
 void trio_skip_claims(int node);    // it restarts, and its commands do not wait for delayed rivals
 void trio_share_host(int a, int b); // those nodes get the same host label
-void trio_lose(int node, const char *key); // its disk loses that record silently
+void trio_share_site(int a, int b); // likewise the same site
+void trio_leave_gap(int node, const char *key); // it assigns a dot whose write never arrives
+void trio_lose(int node, const char *key);      // its disk loses that record silently
 // All nodes use over half of memory_max, so repair stores each page when it arrives (page_changes-3).
 // The shortage must end before a node stops.
 void trio_short_of_memory(bool is_short);
@@ -68,6 +74,7 @@ void trio_low_space(int node, bool low);  // its disk is below the reserve, or n
 void trio_event(int node, struct gr_event event); // it takes that step now
 void trio_anew_with(uint8_t owners); // all begin again, and only the first so many own keys
 void trio_anew_with_partitions(uint32_t partitions, uint8_t owners); // instead of four
+void trio_skip_terms(void); // all begin again, and use claims until the story ends
 // A transaction of node C, which is younger than all others, takes or releases a lock.
 void trio_hold_lock(const char *key, bool holds);
 void trio_reconnect(int node); // its client's session is freed, and a new one begins

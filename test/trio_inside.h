@@ -25,6 +25,12 @@ struct host {
     bool up[GR_MEMBERS_MAX];      // its links
     bool mutes[GR_MEMBERS_MAX];   // what it sends there is lost
     int64_t skew_ms;
+    struct {
+        bool is_pending;
+        int64_t ms;
+        struct gr_instant doubts_until; // 0: there is no doubt
+        struct gr_wall trusted_from;
+    } pause;
     const struct gr_patterns *patterns; // or NULL
 };
 

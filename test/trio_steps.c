@@ -99,6 +99,12 @@ void trio_nothing_is_left(const char *key)
     }
 }
 
+void trio_skip_terms(void)
+{
+    trio_config(A)->skips_terms = true;
+    trio_anew_with(TRIO);
+}
+
 void trio_skip_claims(int node)
 {
     trio_config(node)->skips_claims = true;

@@ -53,6 +53,7 @@ TABLE = [
         "full scale", SUITE, "e2e"),
     Row("e2e/metadata", "full", SUITE),
     Row("e2e/strict_faults", "full scale", SUITE),
+    Row("e2e/one_winner e2e/agreement", "full scale bench", SUITE),
     Row("e2e/disk e2e/clocks e2e/relay e2e/scripts e2e/sites e2e/users", "full scale bench", SUITE, "e2e"),
     Row("e2e/members e2e/repair e2e/availability e2e/bounded e2e/certificate_files e2e/certificates e2e/checker "
         "e2e/confined e2e/counts e2e/crash e2e/examples e2e/guarantees e2e/levels e2e/logout e2e/migration "
@@ -90,10 +91,13 @@ TABLE = [
     Row("sim/strict/thousand-seeds", "full", f"{SIMULATOR} --strict --once --seeds 1000", build="release"),
     *(Row(f"sim/strict/{first}-{first + 1999}", "logic", f"{SIMULATOR} --strict --once --first {first} --seeds 2000")
       for first in range(1, 20_000, 2000)),
+    Row("sim/conditional/thousand-seeds", "full", f"{SIMULATOR} --conditional --once --seeds 1000", build="release"),
+    *(Row(f"sim/conditional/{first}-{first + 1999}", "logic",
+          f"{SIMULATOR} --conditional --once --first {first} --seeds 2000") for first in range(1, 20_000, 2000)),
     Row("sim/crowd", "logic", f"{SIMULATOR} --crowd --minutes 132"),
     Row("sim/lag-traffic", "logic", "{build}/test/unit/lag_traffic_test 500 1024", tap=True),
     Row("asan/sim/random", "logic", f"{SIMULATOR} --seeds 160", build="asan"),
-    Row("sim/random sim/strict", "short full asan"),
+    Row("sim/random sim/strict sim/conditional", "short full asan"),
     Row("mutations/detectors", "full"),
     Row("sim/crowd", "full asan"),
     Row("sim/canaries sim/rare-probes sim/overload sim/minimise sim/oracles sim/known-failures", "full"),

@@ -58,7 +58,7 @@ groups:
         labels:
           severity: critical
         annotations:
-          summary: "{{ $labels.instance }} has partitions that refuse commands on strict keys."
+          summary: "{{ $labels.instance }} has partitions that refuse conditional commands and strict keys."
       - alert: GrammeStoreNotWritable
         expr: gramme_store_writable == 0
         for: 2m

@@ -155,6 +155,8 @@ const char *gr_bucket_check_name(struct gr_bytes name)
         return gr_err_info(GR_ERR_LIMIT_BUCKET)->text;
     if (gr_bytes_equal(name, gr_bytes_text("db0")))
         return "the bucket name db0 is reserved; Redis database 0 is the bucket 'default'";
+    if (gr_bucket_is_hidden(name))
+        return "the bucket name '" GR_BUCKET_HIDDEN "' is reserved";
     return NULL;
 }
 

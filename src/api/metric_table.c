@@ -289,16 +289,16 @@ static const struct gr_metric replication[] = {
     GAUGE("gramme_transfers_outgoing", "gramme_transfers_outgoing", NONE, transfers.leaving,
         "Partitions that this node still stores but does not own any more."),
     GAUGE("gramme_transfers_voting", "gramme_transfers_voting", NONE, transfers.voting,
-        "Partitions whose voters for strict keys do not follow the ring yet."),
+        "Partitions whose voters do not follow the ring yet."),
     GAUGE("gramme_strict_refusing", "gramme_strict_refusing_partitions", NONE, node.strict_refusing,
-        "Partitions that refuse commands on strict keys until `gramme repair strict` runs. Only a "
-        "node that has tried to use a partition counts it."),
+        "Partitions that refuse conditional commands and strict keys, because they have lost too "
+        "many disks. Only a node that has tried to use a partition counts it."),
     TEXT("gramme_strict_refusing_list", NULL, NONE, strict_refusing,
         "Those partitions, separated by spaces. Absent if there are none.", WHEN(strict_refusing)),
     COUNTER("gramme_strict_writes_total", "gramme_strict_writes_total", NONE, node.strict_writes,
-        "Writes of strict keys that this node coordinated and a majority agreed on."),
+        "Writes that this node coordinated and a majority agreed on, also of ordinary keys."),
     COUNTER("gramme_strict_epochs_total", "gramme_strict_epochs_total", NONE, node.strict_epochs,
-        "Times that this node began to coordinate the strict keys of a partition. It rises after "
+        "Times that this node began to coordinate a partition. It rises after "
         "restarts, failovers and ring changes."),
     GAUGE("gramme_lag_ms", "gramme_replication_lag_seconds", MS, lag_ms,
         "The worst known replication lag among the partitions that this node owns. Up to about a "

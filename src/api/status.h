@@ -43,7 +43,7 @@ struct gr_status_replication {
     bool has_too_few_copies, lacks_overlap;
 };
 struct gr_status_replication gr_status_replication(struct gr_bytes info);
-// Appends the partitions that any of the nodes reports as refusing strict keys, as "3, 8-11", and returns
+// Appends the partitions that any of the nodes reports as refusing (restart-1), as "3, 8-11", and returns
 // their number.
 int gr_status_refusing(struct gr_writer *to, const struct gr_status_node *node, int count);
 void gr_status_write_json(struct gr_writer *to, const struct gr_status_node *node, int count);

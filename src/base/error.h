@@ -40,7 +40,7 @@ enum gr_err {
     GR_ERR_OVERFLOW = 31, // the sum would be too large
     // 32 and 33 are reserved.
     GR_ERR_READ_FIRST = 34,     // an owner does not count on what it alone has
-    GR_ERR_NO_TICKET = 35,      // who was asked has neither counted that ticket, nor can he
+    GR_ERR_NO_TICKET = 35,      // the increment of an idempotency token may have been applied
     GR_ERR_OLD_TICKET = 36,     // nobody will ever know again
     GR_ERR_KEY_LOCKED = 37,     // a transaction held the key's lock until the deadline
     GR_ERR_RESTART = 38,        // the transaction lost a lock or a conflict; it wrote nothing
@@ -54,15 +54,16 @@ enum gr_err {
     GR_ERR_DIVERGED = 46,        // the replicas of a paged key differ too much, or keep changing
     GR_ERR_LIMIT_LIST = 47,      // a list
     GR_ERR_LIMIT_READ = 48,      // the values that a read names
-    GR_ERR_STRICT_QUORUM = 49,   // no majority of a strict key's owners; nothing was done
-    GR_ERR_STRICT_UNKNOWN = 50,  // a strict write takes effect once or never
+    GR_ERR_STRICT_QUORUM = 49,   // no majority of the key's owners; nothing was done
+    GR_ERR_STRICT_UNKNOWN = 50,  // an agreed write takes effect once or never
     GR_ERR_STRICT_CLOSED = 51,   // the key is becoming strict, or ordinary again
     GR_ERR_STRICT_LOST = 52,     // the partition refuses until the operator accepts the loss
-    GR_ERR_NOT_COORDINATOR = 53, // another node coordinates the partition's strict keys
+    GR_ERR_NOT_COORDINATOR = 53, // another node coordinates the partition
     GR_ERR_LIMIT_STRICT = 54,    // a strict commit over 2 MiB
-    GR_ERR_STRICT_TICKET = 55,   // an idempotency token for a strict key
+    GR_ERR_STRICT_TICKET = 55,   // an idempotency token for a strict key, in peer protocol 8
     GR_ERR_STRICT_FLUSH = 56,    // a flush has deleted only some keys
     GR_ERR_STRICT_CHANGED = 57,  // a strict key has a value that the context does not cover
+    GR_ERR_TIME_CORRECTED = 58,  // a write has used a time that a pause had outdated
     GR_ERR_COUNT
 };
 

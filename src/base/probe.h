@@ -31,6 +31,7 @@
     X(COMMAND_FAILOVER, "a command went to another coordinator")                                   \
     X(COMMAND_CARRIED, "a command carried the state of its sender's replica")                      \
     X(PUT_RESET, "a plain SET reset an increment that it had missed")                              \
+    X(COMMAND_WITHOUT_TERM, "a merged command found no term")                                      \
     X(COMMAND_OWNERLESS, "a command was coordinated without an owner")                             \
     X(PEER_SILENT, "a peer left a ping unanswered")                                                \
     X(LATCH_FULL, "a key's queue was full")                                                        \
@@ -91,7 +92,6 @@
     X(LAG_FETCHED, "an exchange was requested for a polled clock")                                 \
     X(HORIZON_ROSE, "one number took the place of actors that are over")                           \
     X(GET_WHOLE, "the parts of a key would not do, and all of it was read")                        \
-    X(COUNT_READ, "an owner had a key read before it counted")                                     \
     X(SHARE_FOLDED, "a share of an earlier run was emptied")                                       \
     X(TICKET_COUNTED, "an increment came again, and its ticket was counted")                       \
     X(LAYOUT_CHANGED, "a collection was rewritten in another row layout")                          \
@@ -127,7 +127,6 @@
     X(COMMAND_SOLO, "a single command ran as a transaction")                                       \
     X(VALUE_KEPT, "a commit omitted a value that its lock had kept")                               \
     X(SCAN_SAME, "a replica answered a scan with its checksum")                                    \
-    X(LOCK_SHARED, "two transactions shared a lock")                                               \
     X(RESTART_ALONE, "a transaction restarted to run alone")                                       \
     X(GROUP_JOINED, "a transaction joined a group")                                                \
     X(GROUP_CONFLICT, "a group released its locks to wait for another")                            \

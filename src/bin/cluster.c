@@ -459,7 +459,7 @@ static int64_t show_transfers(const struct gr_options *options,
     if (silent > 0 && !is_json(options))
         printf("Transfer progress is unknown for nodes that did not answer.\n");
     if (voting > 0 && !is_json(options))
-        printf("The voters for strict keys are still changing.\n");
+        printf("The voters of some partitions are still changing.\n");
     gr_table_deinit(&table);
     gr_output_flush_progress(&backlogs);
     *ret_lines = 1 + count + (silent > 0) + (voting > 0) + (isatty(STDERR_FILENO) ? lines : 0);

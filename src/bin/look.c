@@ -321,11 +321,28 @@ static void add_strict_note(struct gr_table *note, const struct gr_status_node *
     struct gr_writer list;
     gr_writer_init(&list, GR_OUTPUT_BYTES_MAX);
     if (gr_status_refusing(&list, node, count) > 0)
-        add_alarm(note, "strict keys",
+        add_alarm(note, "lost disks",
             gr_table_format(note,
-                "these partitions have lost too many disks and refuse commands: %.*s. See `gramme repair strict --help`.",
+                "these partitions refuse conditional commands and strict keys: %.*s. "
+                "If no bucket has strict keys, they recover by themselves once all members are up. "
+                "Otherwise see `gramme repair strict --help`.",
                 (int)list.size, (const char *)list.data));
     gr_writer_deinit(&list);
+}
+
+// upkeep-1.
+static void add_voters_note(struct gr_table *note, const struct gr_status_node *node, int count)
+{
+    bool is_waiting = false;
+    for (int i = 0; i < count; i++)
+        is_waiting |= gr_info_number(node[i].info, "gramme_transfers_voting") > 0 &&
+                      gr_info_number(node[i].info, "gramme_members_up") <
+                          gr_info_number(node[i].info, "gramme_members");
+    if (is_waiting)
+        add_alarm(note, "voters",
+            "some partitions cannot set up or change their voters while members are down. One that has "
+            "no voters yet refuses conditional commands. Start the missing members, or remove them with "
+            "`gramme cluster remove`.");
 }
 
 static void add_balance_note(
@@ -391,6 +408,7 @@ static void print_status(const struct gr_status_node *node, int count)
     add_health_notes(&note, node, count, "gramme_broken_links",
         "broken link: it is running, but cannot be reached by");
     add_strict_note(&note, node, count);
+    add_voters_note(&note, node, count);
     add_ring_note(&note, node, count);
     add_replication_notes(&note, replication_of(node, count));
     add_waits_note(&note, &waits);
@@ -436,7 +454,7 @@ static int verdict_of(const struct gr_status_node *node, int count)
         [DOWN] = "no answer from",
         [STARTING] = "still starting:",
         [NO_WRITES] = "the store rejects writes on",
-        [REFUSING] = "partitions refuse strict keys on",
+        [REFUSING] = "partitions refuse conditional commands on",
         [CUT_OFF] = "members are unreachable from"};
     bool is_any_down = false, has_quorum = true;
     for (int i = 0; i < count; i++)

@@ -56,7 +56,7 @@ static int repair(const struct gr_options *options, struct gr_writer *list)
             fprintf(stderr, "waiting: these partitions refuse strict keys: %.*s\n", (int)list->size,
                 (const char *)list->data);
         else if (look % LOOKS_PER_LINE == 0 && is_voting)
-            fprintf(stderr, "waiting: the voters for strict keys are changing\n");
+            fprintf(stderr, "waiting: the voters of some partitions are changing\n");
         if (look % LOOKS_PER_REQUEST == 0) // repair_strict-3
             code = request(options);
         nanosleep(&(struct timespec){.tv_nsec = LOOK_MS * 1000000L}, NULL);

@@ -200,6 +200,9 @@ const struct gr_verb gr_verbs[] = {
         "is down does not count if it has been decommissioned. Neither do hints that\n"
         "client writes create after everything else has settled.\n"
         "\n"
+        "It also waits until every partition has its voters, which conditional commands\n"
+        "need. Once all running nodes are upgraded, it waits for the switchover.\n"
+        "\n"
         "Progress goes to stderr: the node that is not settled, and the size, rate and\n"
         "remaining time of its backlogs.\n"
         "\n"
@@ -356,10 +359,11 @@ const struct gr_verb gr_verbs[] = {
         "an exchange failed. With `--wait`, failed exchanges are repeated.",
         ASKING | GR_TAKES(NO_WAIT) | GR_TAKES(WAIT), 1, 2, gr_verb_repair_scrub},
     {"repair strict", "Restart partitions that refuse strict keys", "",
-        "A partition refuses commands on strict keys when half or more of its owners have\n"
-        "lost their disks. `gramme status` names such partitions. This command restarts\n"
-        "them from the remaining replicas, and waits until no partition refuses. Every\n"
-        "member must be up.\n"
+        "A partition refuses strict keys and conditional commands when half or more of\n"
+        "its owners have lost their disks. `gramme status` names such partitions. This\n"
+        "command restarts them from the remaining replicas, and waits until no partition\n"
+        "refuses. Every member must be up. If no bucket has strict keys, partitions\n"
+        "restart without this command.\n"
         "\n"
         "Writes that were only on the lost disks are undone, so a lock or a token can be\n"
         "granted twice. The command therefore does nothing without `--accept-loss`.",

@@ -6,6 +6,8 @@
 //   wait-2  An error that waiting cannot cure, such as a wrong password, ends the wait immediately.
 //   wait-3  Under load, a slow reply creates a hint at any time. Hints therefore do not count if they are
 //       NEW_HINT_MS newer than the moment since which everything else has been settled.
+//   wait-4  The switchover counts only if every running member offers the newest peer protocol version. A rolling
+//       upgrade can therefore wait between its steps.
 #include <stdarg.h>
 #include <stdio.h>
 #include <string.h>
@@ -14,6 +16,7 @@
 #include "bin/ask.h"
 #include "bin/fallback.h"
 #include "bin/output.h"
+#include "core/data/spoken.h"
 
 enum { POLL_MS = 200, REPLY_MS = 5000, PROGRESS_MS = 5000, REPEAT_MS = 30000, REASON_BYTES = 400 };
 enum { NEW_HINT_MS = 3000 };
@@ -135,13 +138,6 @@ static bool is_member_settled(
     }
     if (transfers > 0)
         return pending(waiting, "%s has partitions to transfer: %lld", node, (long long)transfers);
-    if (gr_info_number(info, "gramme_strict_refusing") > 0)
-        return pending(
-            waiting, "%s has partitions that refuse strict keys; see `gramme status`", node);
-    long long voting = gr_info_number(info, "gramme_transfers_voting");
-    if (voting > 0)
-        return pending(waiting, "%s has partitions whose voters for strict keys are changing: %lld",
-            node, voting);
     int64_t oldest_ms = now_ms() - 1000 * gr_info_number(info, "hint_oldest_seconds");
     bool are_new = waiting->settled_ms != 0 && oldest_ms >= waiting->settled_ms + NEW_HINT_MS;
     if (gr_info_number(info, "hints") > 0 && !are_new && waiting->hint_node == NULL) {
@@ -149,6 +145,17 @@ static bool is_member_settled(
         waiting->hint_info = info;
     }
     return has_no_backlog(waiting, node, info);
+}
+
+static bool has_voters(struct waiting *waiting, const char *node, struct gr_bytes info)
+{
+    if (gr_info_number(info, "gramme_strict_refusing") > 0)
+        return pending(waiting,
+            "%s has partitions that refuse conditional commands; see `gramme status`", node);
+    long long voting = gr_info_number(info, "gramme_transfers_voting");
+    return voting == 0 ||
+           pending(
+               waiting, "%s has partitions whose voters are not set up yet: %lld", node, voting);
 }
 
 // A member that is down and outside the ring has been decommissioned, or has never been added.
@@ -160,11 +167,26 @@ static bool is_settled(struct waiting *waiting, struct gr_bytes info)
     for (int i = 0; !ring_is_up && gr_info_member(info, i, &member); i++)
         if (!member.up)
             return pending(waiting, "%s is down", member.name);
-    for (int i = 0; gr_info_member(info, i, &member); i++)
-        if (member.up &&
-            !is_member_settled(waiting, &member, gr_info_number(info, "gramme_ring_version")))
+    bool are_upgraded = true; // wait-4
+    bool have_voters =
+        true; // They may wait for another member's transfers, which are reported first.
+    struct gr_bytes awaited = {0};
+    for (int i = 0; gr_info_member(info, i, &member); i++) {
+        if (!member.up)
+            continue;
+        if (!is_member_settled(waiting, &member, gr_info_number(info, "gramme_ring_version")))
             return false;
-    return true;
+        have_voters = have_voters && has_voters(waiting, member.name, waiting->info);
+        are_upgraded &= gr_info_number(waiting->info, "gramme_frame_version") >= GR_SPOKEN_NEWEST;
+        if (awaited.size == 0)
+            awaited = gr_info_field(waiting->info, "gramme_frame_version_awaits");
+    }
+    waiting->node = NULL;
+    if (!have_voters)
+        return false;
+    return !are_upgraded || awaited.size == 0 ||
+           pending(waiting, "the switchover to the new peer protocol waits for %.*s",
+               (int)awaited.size, (const char *)awaited.data);
 }
 
 // ---- polling ---------------------------------------------------------------------------------

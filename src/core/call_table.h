@@ -15,7 +15,7 @@ enum gr_call_flag {
 #define GR_CALL_TABLE(X)                                                                           \
     /* A write at quorum W. */                                                                     \
     X(PUT, GR_CALL_PATIENT | GR_CALL_LISTENS, ANSWER(ACK) | ANSWER(STATE), on_put_answer,          \
-        gr_put_on_link_down, gr_put_on_silence, gr_put_timer)                                      \
+        gr_put_on_link_down, ignore, gr_put_timer)                                                 \
     /* A read at quorum R. */                                                                      \
     X(GET, GR_CALL_PATIENT | GR_CALL_LISTENS, ANSWER(STATE), gr_get_on_message,                    \
         gr_get_on_link_down, gr_get_on_silence, gr_get_timer)                                      \
@@ -23,8 +23,10 @@ enum gr_call_flag {
     X(RECOUNT, GR_CALL_TRACKS, 0, NULL, ignore, ignore, no_timer)                                  \
     /* Gets that share a message. */                                                               \
     X(BATCH, GR_CALL_PATIENT, 0, NULL, gr_get_batch_on_link_down, ignore, gr_get_batch_timer)      \
-    /* An increment or a SET that waits for its get, which notices failures and has the timer. */  \
+    /* A SET that waits for its get, which notices failures and has the timer. */                  \
     X(UPDATE, GR_CALL_TRACKS, 0, NULL, ignore, ignore, no_timer)                                   \
+    /* A write or a reply that waits while the node doubts its time. */                            \
+    X(HELD, 0, 0, NULL, ignore, ignore, gr_held_timer)                                             \
     /* One page of keys. */                                                                        \
     X(SCAN, 0, ANSWER(PAGE), gr_keys_on_page, gr_keys_on_link_down, ignore, gr_keys_timer)         \
     /* The number of keys. */                                                                      \
@@ -54,18 +56,20 @@ enum gr_call_flag {
     X(PIECES, GR_CALL_TRACKS, 0, NULL, gr_pieces_on_link_down, ignore, gr_pieces_timer)            \
     /* A single command that runs as a transaction. */                                             \
     X(SOLO, GR_CALL_TRACKS, 0, NULL, ignore, ignore, gr_solo_timer)                                \
+    /* An increment with an idempotency token. */                                                  \
+    X(TOKEN, GR_CALL_TRACKS, 0, NULL, ignore, ignore, gr_tokens_timer)                             \
+    /* A request for a token, or an increment with one, before the switchover. */                  \
+    X(OLD_TOKEN, GR_CALL_TRACKS, 0, NULL, gr_old_token_on_link_down, ignore, gr_old_token_timer)   \
     /* Transactions that share their locks and their commit. */ \
     X(GROUP, GR_CALL_TRACKS | GR_CALL_LISTENS, 0, NULL, ignore, ignore, gr_group_timer) \
     /* A transaction that has locks here. */                                                       \
     X(LOCK_HOLDER, GR_CALL_TRACKS, 0, NULL,                                                        \
         gr_locks_on_unreachable, gr_locks_on_unreachable, gr_locks_timer)                          \
-    /* A command on a strict key at its coordinator. */                                            \
-    X(STRICT, 0, 0, NULL, ignore, ignore, gr_strict_task_timer)                                    \
     /* A read of a strict key that waits for its route. */                                         \
     X(STRICT_READ, GR_CALL_TRACKS, 0, NULL, ignore, ignore, no_timer)                              \
     /* The flush of a bucket with strict keys. */                                                  \
     X(STRICT_FLUSH, GR_CALL_TRACKS, 0, NULL, ignore, ignore, gr_strict_flush_timer)                \
-    /* A strict write on its way to the replicas. Its term has the timer until it is settled. */   \
+    /* An agreed write on its way to the replicas. Its term has the timer until it is settled. */  \
     X(DELIVERY, GR_CALL_TRACKS | GR_CALL_LISTENS, ANSWER(ACK), gr_delivery_on_ack,                 \
         ignore, ignore, gr_call_free)                                                              \
     /* Increments that are executed as one. At its timer, no more acknowledgements are             \

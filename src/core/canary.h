@@ -56,8 +56,7 @@
     X(FOLD_UNMET, "fold-unmet", "model/types", "an emptied share goes with the next increment") \
     X(NEVER_FOLDED, "never-folded", "model/types", "the shares of earlier runs stay") \
     X(KEPT_SHARE, "kept-share", "script/count_scrubbed sim/keys", "nobody takes away a share that was seen whole") \
-    X(TICKET_AGAIN, "ticket-again", "unit/types sim/keys", "who has counted a ticket counts it again") \
-    X(TICKET_ANYWHERE, "ticket-anywhere", "unit/types sim/keys", "any owner counts a ticket that it has not seen") \
+    X(TICKET_AGAIN, "ticket-again", "unit/tokens sim/keys", "an increment ignores the record of its token") \
     X(ONE_BOOK, "one-book", "unit/flush sim/keys", "a flush goes by what its own node has") \
     X(FLOOR_UNSWEPT, "floor-unswept", "unit/flush sim/keys", "what is below a floor stays on the disk") \
     X(ANY_COORDINATOR, "any-coordinator", "script/command_routed sim/transactions", "every owner executes the commands that it receives") \
@@ -79,7 +78,6 @@
     X(MANY_TIMES, "many-times", "script/transaction_two_keys sim/transactions", "each command of a transaction reads the clock") \
     X(ALWAYS_WAIT, "always-wait", "script/lock_wait_die sim/transactions", "a transaction with locks waits for an older one") \
     X(WAITERS_IGNORED, "waiters-ignored", "script/lock_wait_die sim/transactions", "a transaction with locks waits behind an older waiter") \
-    X(SHARED_WRITTEN, "shared-written", "unit/group sim/transactions", "a transaction changes a key under a shared lock") \
     X(GROUP_INTERLEAVES, "group-interleaves", "unit/group sim/transactions", "the transactions of a group run at the same time") \
     X(GROUP_KEEPS_ABORTED, "group-keeps-aborted", "sim/transactions", "a group commits the changes of an aborted attempt") \
     X(LOCK_KEPT, "lock-kept", "script/lock_lost sim/transactions", "a lock outlives its holder") \
@@ -137,6 +135,7 @@
     X(MIDDLE_LOW, "middle-low", "model/clocks sim/clock-jump", "of two middle clocks the earlier counts") \
     X(JUMP_AT_ONCE, "jump-at-once", "model/clocks", "a lone machine's jump is followed at once") \
     X(OWN_START, "own-start", "model/clocks sim/clock-jump", "a node that starts goes by its own machine's clock") \
+    X(CONDITIONAL_MERGED, "conditional-merged", "unit/terms sim/conditional", "a conditional command is written like an addition") \
     X(STRICT_READS_ORDINARY, "strict-reads-ordinary", "unit/strict_faults sim/strict", "a read of a strict key is an ordinary quorum read") \
     X(STRICT_PROMISE_BROKEN, "strict-promise-broken", "unit/strict_faults sim/strict", "a voter accepts a ballot below its promise") \
     X(STRICT_VOTE_UNSYNCED, "strict-vote-unsynced", "unit/strict_faults sim/strict", "a voter answers before its row is synced") \

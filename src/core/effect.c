@@ -170,7 +170,7 @@ bool gr_node_send(struct gr_node *node, uint16_t peer, struct gr_message *messag
     message->run = node->config.run;
     message->to = to->run;
     message->sequence = ++to->sequence;
-    message->hybrid = node->hybrid;
+    message->hybrid = GR_MAX(node->hybrid, gr_hybrid_from(node->wall)); // node-6
     message->is_moving = node->moves.writing > 0 && node->config.spoken >= GR_SPOKEN_MOVES;
     gr_node_emit(
         node, &(struct gr_effect){.type = GR_EFFECT_SEND, .peer = peer, .message = message});

@@ -100,6 +100,12 @@ static void on_read(struct gr_node *node, uint16_t peer, const struct gr_message
     (message->read.owed_to != 0 ? gr_hint_on_message : gr_replica_on_message)(node, peer, message);
 }
 
+static void on_drawn(struct gr_node *node, uint16_t peer, const struct gr_message *message)
+{
+    if (!gr_old_token_on_drawn(node, peer, message))
+        gr_put_on_drawn(node, peer, message);
+}
+
 static void on_acked(struct gr_node *node, uint16_t peer, const struct gr_message *message)
 {
     (void)peer;
@@ -118,6 +124,13 @@ static void on_covered(struct gr_node *node, uint16_t peer, const struct gr_mess
         gr_compare_on_message(node, peer, message);
 }
 
+static void on_match(struct gr_node *node, uint16_t peer, const struct gr_message *message)
+{
+    if (message->match.is_for_expiry)
+        gr_expire_on_question(node, peer, message);
+    gr_replica_on_match(node, peer, message);
+}
+
 static void on_matched(struct gr_node *node, uint16_t peer, const struct gr_message *message)
 {
     if (!gr_expire_on_answer(node, peer, message))
@@ -132,8 +145,10 @@ static void on_verify(struct gr_node *node, uint16_t peer, const struct gr_messa
 
 static void on_check(struct gr_node *node, uint16_t peer, const struct gr_message *message)
 {
-    if (message->check.is_overdue) // health-5
+    if (message->check.is_overdue) { // health-5
         gr_claim_give_up(node);
+        gr_term_on_return(node, peer);
+    }
     gr_health_on_message(node, peer, message);
 }
 

@@ -406,11 +406,6 @@ bool gr_health_is_backlogged(const struct gr_node *node, uint16_t member)
     return health->is_overdue && unanswered_ns(node, health) > node->config.failover_timeout.ns;
 }
 
-bool gr_health_counts_last(const struct gr_node *node, uint16_t member)
-{
-    return gr_node_slowness(node, member) == GR_SLOW_DISK || !gr_health_is_awaited(node, member);
-}
-
 int gr_health_rank(const struct gr_node *node, uint16_t member)
 {
     return gr_health_is_demoted(node, member) + 2 * !gr_health_is_awaited(node, member);

@@ -46,8 +46,6 @@ bool gr_health_is_awaited(const struct gr_node *node, uint16_t member);
 struct gr_span gr_health_grace(const struct gr_node *node, uint16_t member);
 // health-6. A write for this peer is sent only if its quorum needs it.
 bool gr_health_is_backlogged(const struct gr_node *node, uint16_t member);
-// put-7. A change of the owner that counts can repeat a sum, so a slow link is avoided only if it is overdue.
-bool gr_health_counts_last(const struct gr_node *node, uint16_t member);
 // Of two members, the lower rank is asked first.
 int gr_health_rank(const struct gr_node *node, uint16_t member);
 

@@ -33,7 +33,8 @@
 // Which of a partition's stored keys have an entry in the record cache (cache-3).
 enum gr_cached { GR_CACHED_SOME, GR_CACHED_FILLING, GR_CACHED_ALL };
 
-// This node's work as a coordinator in one partition (command/claim.c).
+// This node's work as a coordinator in one partition. `term_locks` and what follows serve terms, and
+// the rest serves claims (command/claim.c).
 struct gr_coordination {
     struct gr_list tasks;
     uint32_t locks;
@@ -42,10 +43,10 @@ struct gr_coordination {
     bool is_partial;         // a rival was unreachable when it became so
     bool has_claimant;
     uint16_t claimant; // the latest peer that has sent a claim
-    uint16_t decliner; // route-11. It has declined a claim, and may be this node.
+    uint16_t decliner; // claim-8. It has declined a claim, and may be this node.
     struct gr_instant declined_until;
-    uint32_t strict_locks; // of `locks`
-    uint16_t leader;       // strict_search-1,
+    uint32_t term_locks; // of `locks`
+    uint16_t leader;     // search-1,
     struct gr_instant leads_until;
 };
 
@@ -99,6 +100,7 @@ struct gr_partition {
     struct gr_instant dumped_until; // until then
     const struct gr_clock *source;  // staged_copy-3: the exchange's copy of the source's clock,
     gr_cursor source_end;           // for the keys below this cursor
+    gr_term_stamp stamp;            // of this node's voter row
     struct gr_coordination coordination;
 };
 
@@ -120,7 +122,6 @@ enum gr_timer_kind {
     GR_TIMER_REACH,
     GR_TIMER_LAG,
     GR_TIMER_PENDING,
-    GR_TIMER_LOCK,
     GR_TIMER_HEALTH,
     GR_TIMER_TERM,
     GR_TIMER_UPKEEP,
@@ -230,10 +231,14 @@ struct gr_node {
     } missed;
     struct gr_instant stored; // when its store last answered
     struct gr_wall wall;
-    bool unsure; // of that
+    bool unsure;      // of that
+    bool doubts_time; // as in struct gr_event
+    struct gr_wall trusted_from;
     gr_hybrid hybrid;
-    int64_t time_us;                  // the latest value of TIME (transaction-10)
+    int64_t time_us;                  // the latest value of TIME (transaction-9)
     struct gr_wall resumed;           // from its latest pause of failover_timeout
+    struct gr_instant resumed_at;     // likewise; 0: there was none
+    struct gr_instant switched_at;    // to terms; 0: before this incarnation
     uint64_t run;                     // random: names this run's requests
     enum gr_err store;                // GR_OK, or why the store takes no writes
     bool low_space;                   // the disk is below its reserve (replica-9)
@@ -251,7 +256,6 @@ struct gr_node {
     uint64_t holds_number;      // of the last WRITE that changed what is held here, not told yet; 0
     struct gr_map calls, latches, keyops, pages, hint_reads;
     struct gr_map transactions, lock_holders; // command/transaction.c, command/locks.c
-    struct gr_map shared_locks;               // replica/lock.c
     struct gr_key_usage *usage;               // command/usage.c
     struct gr_map grouped;                    // attempts, by number (command/group.c)
     struct gr_list unsent;                    // commands that wait for a ping (command/route.c)
@@ -270,7 +274,6 @@ struct gr_node {
     uint32_t hidden;          // keys whose readers wait for a write (replica/pending_write.c)
     struct gr_list paused;    // pending writes that wait for the store
     struct gr_timer pending_timer;
-    struct gr_timer lock_timer; // lock-6
     struct gr_survey survey;
     uint32_t floor_count;      // flush watermarks in all partitions
     uint64_t *residue;         // floors-6; NULL until a watermark is collected
@@ -309,11 +312,24 @@ struct gr_node {
     struct gr_board *board;
     struct gr_repair *repair;
     struct gr_handover *handover;
-    struct gr_patterns patterns;  // of strict keys
-    struct gr_strict *strict;     // NULL until it is needed
-    struct gr_map strict_commits; // command/strict_commit.c
+    struct gr_patterns patterns; // of strict keys
+    struct gr_strict *strict;    // NULL until it is needed
+    struct gr_map gathering;     // command/execute_commit.c
     struct gr_moves moves;
 };
+
+// Until then, commands on ordinary keys run under claims.
+static inline bool gr_node_uses_terms(const struct gr_node *node)
+{
+    return node->config.spoken >= GR_SPOKEN_TERMS && !node->config.skips_terms;
+}
+
+// node-6. The node cannot know yet whether its peers are reachable.
+static inline bool gr_node_has_just_resumed(const struct gr_node *node)
+{
+    return node->resumed_at.ns != 0 &&
+           node->now.ns - node->resumed_at.ns < node->config.failover_timeout.ns;
+}
 
 // cleanup-4. The job has new work.
 static inline void gr_cleanup_wake(struct gr_node *node, enum gr_cleanup_kind kind)
@@ -342,6 +358,32 @@ static inline struct gr_span gr_node_write_work(
 {
     return gr_node_is_wide(node, write) ? gr_wide_write_time(write, node->config.write_timeout)
                                         : (struct gr_span){0};
+}
+
+// ---- the node's trust in its time (node-6) --------------------------------------------------
+
+// False during a doubt, and for a time that was read before a doubt has corrected the clock.
+static inline bool gr_node_trusts_time(const struct gr_node *node, struct gr_wall read)
+{
+    return !node->doubts_time && read.ms >= node->trusted_from.ms;
+}
+
+// How a reply depends on the time.
+struct gr_time_use {
+    struct gr_wall read;
+    struct gr_wall valid_until; // it is wrong if the true time was this or later; 0: never
+};
+
+static inline bool gr_node_doubts_use(const struct gr_node *node, struct gr_time_use use)
+{
+    return use.valid_until.ms != 0 && !gr_node_trusts_time(node, use.read) &&
+           (node->doubts_time || use.valid_until.ms <= node->wall.ms);
+}
+
+// Whatever waits for the end of a doubt looks again at this time.
+static inline struct gr_instant gr_node_doubt_poll(const struct gr_node *node)
+{
+    return gr_instant_after(node->now, gr_span_ms(5));
 }
 
 // ---- pieces.c -------------------------------------------------------------------------------

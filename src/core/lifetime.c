@@ -23,6 +23,7 @@ struct gr_node_config gr_node_config_default(void)
         .cache_value_max = 4096,
         .cache_keys_percent = 50,
         .kept_value_min = 4096,
+        .groups_commands = true,
         .inline_bytes_max = 4096,
         .page_rows = GR_BATCH_ELEMENTS + 1, // with the expiry time
         .batch_elements = GR_BATCH_ELEMENTS,
@@ -102,7 +103,6 @@ struct gr_node *gr_node_new(const struct gr_node_config *config)
     node->health.timer.kind = GR_TIMER_HEALTH;
     node->pending_timer.kind = GR_TIMER_PENDING;
     node->survey.timer.kind = GR_TIMER_SURVEY;
-    node->lock_timer.kind = GR_TIMER_LOCK;
     gr_cleanup_init(node, GR_CLEANUP_SWEEP, &gr_sweep_job);
     gr_cleanup_init(node, GR_CLEANUP_CLEAR, &gr_clear_job);
     gr_cleanup_init(node, GR_CLEANUP_GARBAGE, &gr_garbage_job);
@@ -132,7 +132,7 @@ void gr_node_free(struct gr_node *node)
 {
     gr_assert(node->sink == NULL);
     gr_strict_deinit(node);
-    gr_strict_commits_deinit(node);
+    gr_execute_deinit(node);
     gr_transactions_deinit(node);
     gr_moves_deinit(node);
     gr_groups_deinit(node);

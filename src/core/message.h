@@ -10,7 +10,8 @@
 struct gr_node;
 struct gr_put;
 
-// What an owner is to count, and writes in the step that draws its dot (core/replica/count.c).
+// An increment that an owner executes when it assigns the dot. Only peer protocol 8 needs it
+// (core/replica/count.c).
 struct gr_increment {
     gr_number amount;
     struct gr_bytes field; // if `of_field`
@@ -18,14 +19,12 @@ struct gr_increment {
     enum gr_add add;
     bool of_field;
     bool read; // the key was read at R: that comes in place of `shares`
-    // Where its client is: an owner wants that. True: it is read, and another put begins.
-    bool (*read_first)(struct gr_node *node, const struct gr_put *put);
 };
 
 // What an owner has to know of a write to draw its dot.
 struct gr_draw {
     bool plain;    // it replaces whatever is there
-    bool may_read; // a plain one that can still read the key first (update-4)
+    bool may_read; // a plain one that can still read the key first (update-1)
     bool remove;   // it has no value
     bool exact;    // it replaces what its client has named: that says nothing of sums
     const struct gr_increment *count; // or NULL
@@ -42,14 +41,14 @@ struct gr_write {
     struct gr_request_id id; // of this request
     struct gr_origin origin;
     struct gr_wall expires;
+    struct gr_wall ttl_from;  // as in struct gr_request
     uint32_t default_ttl_s;   // not 0: `expires` comes from it
     bool remove;              // a delete: no value
     bool plain;               // replaces whatever is there, and `context`
-    gr_as_command read_first; // update-4; NULL: no read can precede it any more
+    gr_as_command read_first; // update-1; NULL: no read can precede it any more
     bool is_repeat;           // after that read; the statistics have already counted the write
-    const struct gr_increment *count; // of no value: an increment; or NULL
-    bool exact;                       // GR_OP_PUT
-    struct gr_record shares;          // of an increment or a plain write: what R replicas show
+    bool exact;               // GR_OP_PUT
+    struct gr_record shares;  // of a plain write: what R replicas show
     // Not empty: the whole write, with provisional dots (data/draft.h). Of the other fields only
     // `id`, `ownerless` and the quorums are used.
     struct gr_record draft;
@@ -58,16 +57,29 @@ struct gr_write {
     bool restores;     // the draft may exceed the limit for siblings (restore-6)
     bool is_cold;      // the coordinator did not have the value in its cache (sloppy_quorum-14)
     bool degraded;     // the draft follows from a degraded read (degraded-5)
+    gr_term_stamp stamp; // not 0: the acknowledgements should confirm that term (term-3)
     struct gr_bytes value;
     struct gr_context context; // what the client saw
     uint8_t w, pw, dw;         // w as in struct gr_request
-    gr_as_command as_command;  // of a plain write or an increment, or NULL
+    // With `ttl_from`: takes over the client if the node does not trust that time at the reply.
+    void (*holds_reply)(
+        struct gr_node *node, const struct gr_put *put, const struct gr_result *result);
+    gr_as_command as_command; // of a plain write, or NULL
 };
 
 enum gr_command_kind {
     GR_COMMAND_RUN,    // execute `request`
     GR_COMMAND_LOCK,   // lock the key, and reply with its state in `request.scope`
     GR_COMMAND_COMMIT, // write `draft`, if it is not empty, and unlock the key
+};
+
+// What keeps other nodes from coordinating a command's key meanwhile (route-11).
+enum gr_command_mode {
+    GR_MODE_CLAIM,    // a claim; only until the switchover to terms
+    GR_MODE_FALLBACK, // nothing, because no term could be had
+    GR_MODE_ORDERED,  // a term, but the settings say that nothing is agreed
+    GR_MODE_AGREED,   // a term that a majority confirms
+    GR_MODE_STRICT,   // likewise, and the key is strict
 };
 
 // A request to a key's coordinator.
@@ -77,32 +89,35 @@ struct gr_command {
     uint64_t transaction, age; // LOCK, COMMIT: its id at the sender; its age
     bool has_lock;             // LOCK: the transaction has this lock, and needs more of the key
     bool has_others;           // LOCK: the transaction has other locks (lock-2)
-    bool shares;               // LOCK: the transaction will not write the key (lock-5)
     bool anyhow;               // LOCK: any state will do if R replicas cannot be read
     bool counted;              // LOCK: the number of elements must be exact
     bool bare;                 // LOCK: the elements of a paged key need no values
     bool ignores_string;       // LOCK: the step needs no string value (kept_value-2)
     bool keeps_lock;           // COMMIT
-    bool confirms;             // COMMIT: a round follows even if no part writes (strict_commit-6)
+    bool confirms;             // COMMIT: a round follows even if no part writes (commit_parts-4)
+    bool follows;              // COMMIT: replicas get this part after the earlier ones (delivery-1)
     bool fails_over;   // RUN, LOCK: the sender has skipped an owner that has failed (claim-5)
     bool accepts_full; // RUN, LOCK: a coordinator below its disk reserve will do (route-9)
-    bool insists;      // RUN, LOCK: no rival may decline the claim (route-11)
+    bool insists;      // RUN, LOCK: election-3, or no rival may decline the claim (claim-8)
     bool degraded;     // LOCK: the read may be degraded; COMMIT: it was
-    // The key is strict (strict/strict.h). The fields up to `parts` are only used then.
-    bool linearizable;
-    bool peeks : 1;         // LOCK: it only reads (strict_request-2)
-    bool is_put : 1;        // RUN: strict_request-4
-    bool is_urgent : 1;     // RUN, LOCK: election-5
-    bool is_preferred : 1;  // RUN, LOCK: the receiver is the sender's first choice
-    uint8_t avoided;        // RUN, LOCK: the positions of the voters that the sender avoids
-    uint32_t parts;         // COMMIT: strict_commit-1
-    int64_t time_us;        // COMMIT: the latest value of TIME, or 0 (transaction-10)
-    struct gr_record draft; // COMMIT (data/draft.h)
+    enum gr_command_mode mode;
+    // The fields up to `parts` are used only with a term.
+    bool is_conditional : 1; // RUN, LOCK: it is refused without a majority
+    bool peeks : 1;          // LOCK: it only reads (strict_request-2); RUN: strict_flush-2
+    bool is_put : 1;         // RUN: strict_request-4
+    bool is_urgent : 1;      // RUN, LOCK: election-5
+    bool is_preferred : 1;   // RUN, LOCK: the receiver is the sender's first choice
+    uint8_t avoided;         // RUN, LOCK: the positions of the voters that the sender avoids
+    uint32_t parts;          // COMMIT: commit_parts-1; 0: the key is committed on its own
+    int64_t time_us;         // COMMIT: the latest value of TIME, or 0 (transaction-9)
+    struct gr_record draft;  // COMMIT (data/draft.h)
     // RUN, LOCK: the sender's replica, filled and without values (route-6), or NULL. It is not copied.
     const struct gr_record *replica;
+    gr_term_stamp stamp; // with `replica`: that of the sender
     // Never sent. The node that received the request coordinates it without its replica (route-4).
     bool local;
-    bool counts; // COMMIT: the draft has increments
+    bool counts;     // COMMIT: the draft has increments
+    bool must_agree; // RUN, LOCK: whatever the settings say (classes-1)
     // RUN: the tickets of other increments that `request` includes (increments.c); borrowed.
     const uint64_t *combined;
     uint32_t combined_count;
@@ -120,10 +135,15 @@ struct gr_scope gr_command_scope(const struct gr_command *command);
 struct gr_lock_grant {
     struct gr_record state; // filled, with values; may be a part
     struct gr_pen pen;      // with which the transaction increments this key
-    uint64_t term;          // of a strict key: gr_term_id; otherwise 0
-    struct gr_wall now;     // of a strict key: the time at which it had not expired
-    bool keeps_value;       // the lock has the string of `state` (kept_value-1)
+    uint64_t term;       // equal for a transaction's locks that end together; 0: there is no term
+    struct gr_wall now;  // of a strict key: the time at which it had not expired
+    bool keeps_value;    // the lock has the string of `state` (kept_value-1)
+    uint32_t kept_bytes; // with `keeps_value` and `term`: the size of that string
+    bool lacks_owners;   // fewer than R owners have answered the read (degraded-2)
+    bool has_majority;   // `state` has every write that a majority has acknowledged
+    bool is_confirmed;   // the read has confirmed the term (term-3)
     // Never sent.
+    enum gr_command_mode mode;
     uint16_t coordinator;
     bool local;
     bool is_ownerless;   // no owner has answered the read

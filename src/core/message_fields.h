@@ -27,12 +27,14 @@ struct gr_msg_delta {
     bool doubtful;       // as in struct gr_partition_history (absence-10)
     bool degraded;       // the hint does not vote
     bool without_values; // it is a TTL update
+    gr_term_stamp stamp; // not 0: the ACK says if the receiver has another one (term-3)
 };
 
 enum { GR_ACK_CALLS_MAX = 256 };
 
 struct gr_msg_ack {
     bool durable;                 // An ACK that is not durable is followed by one that is.
+    bool has_other_stamp;         // than the DELTA
     struct gr_record report;      // reset-5
     const uint64_t *further_list; // more calls that get the same ACK (durability-6)
     uint32_t further_count;
@@ -53,7 +55,9 @@ struct gr_msg_read {
     struct gr_scope scope;
     uint64_t owed_to; // not 0: the receiver answers from its hints for this member
     bool without_values;
-    bool bounded; // The answer must have its recency.
+    bool bounded;        // The answer must have its recency.
+    gr_term_stamp stamp; // not 0: the answer says if the receiver has this one (term-3)
+    bool wants_agreed;   // with `stamp`: the answer lists the receiver's agreed writes (term-4)
 };
 
 // How recent a replica's state is, for a bounded read.
@@ -68,6 +72,8 @@ struct gr_msg_state {
     const struct gr_clock *clock; // NULL unless the scope has asked for it
     const uint64_t *page_digests; // likewise; GR_PAGES of them
     struct gr_recency recency;
+    const struct gr_clock *agreed; // NULL unless the READ has asked for it
+    bool has_stamp;                // that of the READ
     bool has_recency;
     bool unverified; // The sender has not scrubbed the partition since it started.
     bool marked;     // The sender may have missed writes (missed-1).
@@ -87,6 +93,7 @@ struct gr_msg_match {
     const struct gr_key *key_list;
     const uint64_t *fingerprint_list;
     uint32_t key_count;
+    bool is_for_expiry; // expire-5
 };
 
 struct gr_msg_matched {

@@ -77,7 +77,7 @@
     /* Asks an owner to assign the dot of a write. */                                              \
     X(DRAW, 27, draw, struct gr_draw, KEY, gr_replica_on_message, GR_SPOKEN_OLDEST)                \
     /* The answer to a DRAW. */                                                                    \
-    X(DRAWN, 28, drawn, struct gr_msg_drawn, STATUS_KEY, gr_put_on_drawn, GR_SPOKEN_OLDEST)        \
+    X(DRAWN, 28, drawn, struct gr_msg_drawn, STATUS_KEY, on_drawn, GR_SPOKEN_OLDEST)               \
     /* A flush asks for the receiver's dots. */                                                    \
     X(BOOKS, 29, books, struct gr_msg_books, NONE, gr_flush_on_message, GR_SPOKEN_OLDEST)          \
     /* The answer to BOOKS. */                                                                     \
@@ -92,7 +92,7 @@
     X(UNLOCK, 34, unlock, struct gr_msg_empty, NONE, on_unlock, GR_SPOKEN_OLDEST)                  \
     /* Asks whether keys have these fingerprints. If key i does not, it counts as a READ without   \
        values, with the id `id` + 1 + i. */                                                        \
-    X(MATCH, 35, match, struct gr_msg_match, NONE, gr_replica_on_match, GR_SPOKEN_OLDEST)          \
+    X(MATCH, 35, match, struct gr_msg_match, NONE, on_match, GR_SPOKEN_OLDEST)                     \
     /* The answer to a MATCH. */                                                                   \
     X(MATCHED, 36, matched, struct gr_msg_matched, NONE, on_matched, GR_SPOKEN_OLDEST)             \
     /* Asks for the clocks of the sender's partitions. `id` is the time of the poll. */            \
@@ -123,7 +123,7 @@
     X(TRIM, 49, trim, struct gr_msg_empty, NONE, gr_trim_on_message, GR_SPOKEN_OLDEST)             \
     /* The answer to a TRIM. */                                                                    \
     X(SEEN, 50, seen, struct gr_msg_seen, NONE, gr_trim_on_message, GR_SPOKEN_OLDEST)              \
-    /* Asks a voter of strict keys. */                                                             \
+    /* Asks a voter of a partition. */                                                             \
     X(BALLOT, 51, ballot, struct gr_msg_ballot, NONE, gr_upkeep_on_ballot, GR_SPOKEN_OLDEST)       \
     /* The answer to a BALLOT. */                                                                  \
     X(VOTE, 52, vote, struct gr_msg_vote, STATUS, gr_electors_on_vote, GR_SPOKEN_OLDEST)           \

@@ -8,7 +8,7 @@
 //       down, and a later poll has confirmed each reachable owner (lag-1). That poll is sent at once, because
 //       marked reads would otherwise wait for a node that has just started.
 //   missed-3  A read whose owners have all marked their answers waits for the other reachable owners.
-//   missed-4  That wait, and those of put_spread-2 and update-4, apply where R + W > N, except to bounded reads
+//   missed-4  That wait, and those of put_spread-2 and update-1, apply where R + W > N, except to bounded reads
 //       and quorums by site. Together they end failover_timeout after the request arrived. They never
 //       cause a refusal.
 //

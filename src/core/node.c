@@ -16,7 +16,9 @@
 //       or a peer sets counts from the arrival at this host, and half of it is the most that may be
 //       waited. A transaction that has begun is exempt: it would commit without the refused command.
 //   node-6  A node that is late itself (it was not run for AWAY_NS) has not listened, and does not
-//       say that others were silent.
+//       say that others were silent. If its clocks have stopped too, only the time in its peers' messages
+//       shows the pause. It then doubts its time (members/doubt.c), and no reply to a write, a command
+//       or a transaction rests on a TTL that was computed or judged with the outdated time.
 //
 // Owns: the node owns all calls, keyops, latches and clocks. Bounds: gr_node_config.
 #include "core/command/command.h"
@@ -145,7 +147,9 @@ static void on_return(struct gr_node *node, uint16_t member)
 {
     gr_ownerless_on_return(node, member);
     gr_claim_on_return(node);
+    gr_term_on_return(node, member);
     gr_missed_mark(node);
+    gr_upkeep_soon(node);
 }
 
 static void on_reach_timer(struct gr_node *node)
@@ -236,7 +240,6 @@ static void (*const timer_handlers[])(struct gr_node *) = {
     [GR_TIMER_REACH] = on_reach_timer,
     [GR_TIMER_LAG] = gr_lag_timer,
     [GR_TIMER_PENDING] = gr_replica_resume_writes,
-    [GR_TIMER_LOCK] = gr_lock_timer,
     [GR_TIMER_HEALTH] = on_health_timer,
     [GR_TIMER_UPKEEP] = gr_upkeep_timer,
     [GR_TIMER_SURVEY] = gr_survey_timer,
@@ -317,6 +320,14 @@ static void on_service(struct gr_node *node, enum gr_service service)
     gr_reach_soon(node);
 }
 
+static void on_spoken(struct gr_node *node, uint8_t spoken)
+{
+    bool used_terms = gr_node_uses_terms(node);
+    gr_adopt_spoken(node, spoken);
+    if (!used_terms && gr_node_uses_terms(node))
+        gr_upkeep_on_switchover(node);
+}
+
 static void on_tick(struct gr_node *node)
 {
     gr_get_batches_send(node);
@@ -392,7 +403,7 @@ static void take_change(struct gr_node *node, const struct gr_event *event)
         gr_adopt_timeouts(node, event->timeouts);
         break;
     case GR_EVENT_SPOKEN:
-        gr_adopt_spoken(node, event->spoken);
+        on_spoken(node, event->spoken);
         break;
     case GR_EVENT_WORD:
         gr_horizon_on_word(node, event->peer, event->word);
@@ -482,11 +493,14 @@ void gr_node_step(struct gr_node *node, const struct gr_event *event, struct gr_
     node->now = event->now;
     if (has_paused) {
         node->resumed = event->wall;
+        node->resumed_at = node->now;
         gr_missed_mark(node);
     }
     node->arrived = node->counted = (struct gr_instant){event->now.ns - event->waited.ns};
     node->wall = event->wall;
-    node->unsure = event->unsure;
+    node->unsure = event->unsure || event->doubts_time;
+    node->doubts_time = event->doubts_time;
+    node->trusted_from = event->trusted_from;
     if (node->moves.heard_since.ns == 0 && node->config.spoken >= GR_SPOKEN_MOVES) // moves-4
         node->moves.heard_since = node->now;
     gr_arena_clear(&node->scratch);

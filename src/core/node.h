@@ -61,9 +61,10 @@ struct gr_node_config {
     struct gr_span failover_timeout; // after which a silent peer is unreachable (reach.c)
     enum gr_service service;
     uint32_t calls_max;          // requests and peers' requests under way; over it: BUSY
+    bool skips_terms;            // for tests of the path that commands take without a term
+    bool groups_commands;        // solo-3; false where each command must have its own write
     bool skips_claims;           // for a host whose peers are scripted (command/claim.c)
     bool skips_checks;           // likewise (health.c)
-    uint8_t reads_to_share;      // usage-2; 0: the default
     size_t memory_max;           // bytes that they may take; over it: BUSY
     uint32_t latch_queue_max;    // writers waiting for one key; over it: BUSY
     size_t cache_bytes_max;      // of the record cache
@@ -176,9 +177,11 @@ struct gr_timeouts {
 // Borrowed for the duration of the step.
 struct gr_event {
     enum gr_event_type type;
-    struct gr_instant now; // never goes back, and continues while the machine is suspended
-    struct gr_wall wall;   // may jump
-    bool unsure;           // of that time (time-6): nothing goes for good by it
+    struct gr_instant now;       // never goes back, and continues while the machine is suspended
+    struct gr_wall wall;         // may jump
+    bool unsure;                 // of that time (time-6): nothing goes for good by it
+    bool doubts_time;            // node-6: that time may be behind, and the host is checking it
+    struct gr_wall trusted_from; // earlier times were read before the host has corrected the time
     // REQUEST, MESSAGE: how long it has waited at this host before this step. Deadlines count from
     // its arrival, and what comes too late is refused (a request) or dropped (a peer's question).
     struct gr_span waited;
@@ -298,6 +301,10 @@ struct gr_named {
     struct gr_request_id id;         // {0, 0}: a due value goes, or shares are reset
     struct gr_context seen;          // what it replaces
     const struct gr_record *touched; // the draft of a TTL update, or NULL
+    // Of an agreed write, or NULL. It is reported when it is proposed, and by each term that sends it to
+    // the replicas. Only the first report has `id`.
+    const struct gr_record *agreed;
+    bool is_chosen;
 };
 
 enum gr_scan_kind {
@@ -438,7 +445,7 @@ bool gr_node_is_founded(const struct gr_node *node);
 struct gr_transfer_view {
     uint32_t wanted, gained, leaving;
     uint32_t received; // since none was wanted
-    uint32_t voting;   // partitions whose voters for strict keys have yet to follow the ring
+    uint32_t voting;   // partitions whose voters have yet to follow the ring
 };
 struct gr_transfer_view gr_node_transfers(const struct gr_node *node);
 // The preference list of the partition, with its voters as this node knows them.
@@ -487,6 +494,8 @@ struct gr_closing_view {
 struct gr_closing_view gr_node_closing(const struct gr_node *node);
 // The partition has lost its majority or some writes for good, and needs GR_EVENT_ACCEPT_LOSS.
 bool gr_node_is_refusing(const struct gr_node *node, uint32_t partition);
+// This node owns a partition that it knows no voters of. The first ones need all members (restart-2).
+bool gr_node_lacks_voters(const struct gr_node *node);
 
 // Replication lag (core/repair/lag.c), of the partitions that this node owns.
 struct gr_lag_view {

@@ -95,3 +95,17 @@ struct gr_scope gr_command_scope(const struct gr_command *command)
     return command->kind == GR_COMMAND_LOCK ? command->request.scope
                                             : gr_request_scope(&command->request);
 }
+
+struct gr_result gr_result_copy(struct gr_arena *arena, const struct gr_result *result)
+{
+    struct gr_result copy = *result;
+    copy.old_value = gr_arena_copy(arena, result->old_value);
+    struct gr_item *item = gr_arena_array(arena, struct gr_item, result->item_count);
+    for (uint32_t i = 0; i < result->item_count; i++)
+        item[i] = (struct gr_item){gr_arena_copy(arena, result->item[i].name),
+            gr_arena_copy(arena, result->item[i].value), result->item[i].rank};
+    copy.item = item;
+    if (result->more != NULL)
+        copy.more = gr_section_copy(arena, result->more);
+    return copy;
+}

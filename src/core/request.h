@@ -121,10 +121,11 @@ struct gr_transaction_tag {
     uint64_t number;     // unique on this node; 0: the request is not part of a transaction
     uint64_t age;        // smaller is older; a restarted transaction keeps its age
     struct gr_wall time; // of the attempt's start; all its commands use it for expiry
-    int64_t time_us;     // the latest value that TIME has returned to it, or 0 (transaction-10)
+    int64_t time_us;     // the latest value that TIME has returned to it, or 0 (transaction-9)
     bool continues;      // the attempt has had a result, so it may hold locks that others wait for
     bool is_strict;      // no read may be degraded: set after a restart that says `degraded`
     bool is_alone;       // it shares no lock and no commit: set after a restart that says `alone`
+    bool is_agreed;      // the commit is agreed by a majority, whatever the cluster's settings
     uint8_t unit;        // to which the request belongs, from 0
     const struct gr_declaration *declared; // or NULL; only the first request's counts
 };
@@ -182,7 +183,8 @@ struct gr_request {
     // PUT and UPDATE
     struct gr_bytes value; // COUNT: the partitions to count, a bit each; empty: all.
     // SCAN: a pattern, or empty. The result can still have keys that do not match.
-    struct gr_wall expires; // 0 = never
+    struct gr_wall expires;  // 0 = never
+    struct gr_wall ttl_from; // not 0: `expires` is this time plus a relative TTL
     struct gr_context
         context; // PUT: what the client saw; nothing = a blind write. GET with a `freshness`: what the answer must include
     bool remove; // PUT: a delete
@@ -197,7 +199,7 @@ struct gr_request {
     uint32_t default_ttl_s; // 0: none
     enum gr_add add;
     gr_number amount;
-    struct gr_dot once;            // a ticket: with it an increment counts once; counter 0: none
+    struct gr_dot once;            // an idempotency token; counter 0: none
     const struct gr_bytes *values; // one for each name of `scope`; NULL of a set
 
     union {
@@ -216,11 +218,33 @@ struct gr_request {
         bytes_ahead; // a push: of the `limit` names and values that its command has yet to send
 };
 
+// The expiry time of a relative TTL that counts from `now` instead of `from`. It is never earlier.
+static inline struct gr_wall gr_ttl_restart(
+    struct gr_wall expires, struct gr_wall from, struct gr_wall now)
+{
+    gr_assert(from.ms > 0 && now.ms >= 0);
+    int64_t later_ms = GR_MAX(now.ms - from.ms, 0);
+    return (struct gr_wall){GR_MIN(expires.ms, INT64_MAX - later_ms) + later_ms};
+}
+
+// Of an addition or an increment: its write depends on what the key has.
+static inline bool gr_update_has_condition(const struct gr_request *request)
+{
+    return request->nx || request->xx || (request->options & (GR_ONLY_GREATER | GR_ONLY_LESS));
+}
+
 // A SET without options, which needs no coordinator.
 static inline bool gr_update_is_plain(const struct gr_request *request)
 {
     return request->verb == GR_VERB_SET &&
            !(request->nx || request->xx || request->keep_ttl || request->want_old);
+}
+
+// It asks for an idempotency token, or is an increment with one (command/tokens.c).
+static inline bool gr_request_has_token(const struct gr_request *request)
+{
+    return request->op == GR_OP_UPDATE && request->verb == GR_VERB_ADD &&
+           (request->add == GR_ADD_TICKET || request->once.counter != 0);
 }
 
 // `partitions` as in a COUNT.
@@ -295,10 +319,12 @@ struct gr_result {
     struct gr_wall now; // the time at which expiry was looked at
     bool
         alone; // GET: one replica has answered, within the request's `freshness`. GR_ERR_RESTART: see the tag
-    bool degraded;        // it rests on a degraded read, or was refused because of one
-    bool aborted;         // the request's transaction has failed as a whole, with this outcome
-    uint8_t combined;     // inside the core only: enum gr_combined,
-    bool replicas_differ; // whether the answers of a get were not all the same,
+    bool degraded;         // it rests on a degraded read, or was refused because of one
+    bool aborted;          // the request's transaction has failed as a whole, with this outcome
+    uint8_t combined;      // inside the core only: enum gr_combined,
+    bool replicas_differ;  // whether the answers of a get were not all the same,
+    uint8_t confirmations; // the replicas that have shown the stamp of a get or a put,
+    const struct gr_clock *agreed;     // the agreed writes of those that a get has read, or NULL,
     const struct gr_lock_grant *grant; // and the result of a lock request
 
     // UPDATE
@@ -308,7 +334,7 @@ struct gr_result {
     struct gr_bytes old_value; // want_old, GETEX, GETDEL: the value before, if `existed`
     struct gr_wall expires;    // after the command
     struct gr_dot once;        // GR_ADD_TICKET
-    int64_t time_us; // LOAD, and a lock grant: the latest value of TIME, or 0 (transaction-10)
+    int64_t time_us; // LOAD, and a lock grant: the latest value of TIME, or 0 (transaction-9)
 
     // SCAN: keys of this page, and where to go on; GR_CURSOR_END when all were shown.
     const struct gr_key *key;
@@ -328,5 +354,8 @@ struct gr_result {
     };
     uint32_t view_count;
 };
+
+// A copy of the result of an UPDATE that borrows nothing.
+struct gr_result gr_result_copy(struct gr_arena *arena, const struct gr_result *result);
 
 #endif

@@ -178,7 +178,7 @@ struct gr_writer *gr_redis_sink(struct gr_redis *session)
 
 struct gr_resp gr_redis_reply(struct gr_redis *session, struct gr_redis_command *cmd)
 {
-    bool now = cmd == gr_redis_first(session) && !cmd->mute && !cmd->holds_reply;
+    bool now = cmd == gr_redis_first(session) && !cmd->mute;
     return (struct gr_resp){now ? gr_redis_sink(session) : &cmd->reply, session->resp3};
 }
 
@@ -310,8 +310,6 @@ void gr_redis_finish(struct gr_redis *session, struct gr_redis_command *cmd)
 void gr_redis_finish_with_error(struct gr_redis *session, struct gr_redis_command *cmd)
 {
     cmd->refused = true;
-    if (cmd->holds_reply)
-        gr_writer_clear(&cmd->reply);
     if (session->caller.failure.err == GR_OK)
         session->caller.failure.err = cmd->err;
     if (cmd->inner)
@@ -330,13 +328,8 @@ static inline void send_request(
     request->ticket = ++session->ticket;
     if (cmd->inner)
         gr_redis_transaction_tag(session, request);
-    if ((session->host.shared->buckets.by_id.count > 0 || session->caller.active) &&
-        gr_redis_apply_props(session, request)) {
-        struct gr_key *key = gr_arena_array(&cmd->arena, struct gr_key, 1);
-        *key = gr_key_copy(&cmd->arena, &request->key);
-        call->key = key;
-        cmd->holds_reply = true;
-    }
+    if (session->host.shared->buckets.by_id.count > 0 || session->caller.active)
+        gr_redis_apply_props(session, request);
     gr_map_insert(&session->calls, &call->link, request->ticket);
     cmd->pending++;
     if (request->op == GR_OP_GET) {
@@ -348,21 +341,6 @@ static inline void send_request(
     if (request->op == GR_OP_FLUSH || (cmd->spec->flags & GR_REDIS_ADMIN))
         gr_redis_audit_data(session, cmd, request);
     session->host.submit(session->host.host, session, request);
-}
-
-// redis_bucket-2. Its result may arrive at once, and must not finish the command yet.
-static void set_default_ttl(struct gr_redis *session, const struct gr_redis_call *written)
-{
-    struct gr_redis_command *cmd = written->cmd;
-    struct gr_request request;
-    if (!gr_redis_default_ttl(session, written->key, &request))
-        return;
-    struct gr_redis_call *call = gr_arena_array(&cmd->arena, struct gr_redis_call, 1);
-    *call = (struct gr_redis_call){.cmd = cmd, .in = true, .sets_ttl = true};
-    bool going = cmd->going;
-    cmd->going = true;
-    send_request(session, call, &request);
-    cmd->going = going;
 }
 
 static void submit(struct gr_redis *session, struct gr_redis_command *cmd)
@@ -584,21 +562,15 @@ void gr_redis_result(struct gr_redis *session, const struct gr_result *result)
     session->transaction.tag.continues |= cmd->inner;
     if (result->err != GR_OK && cmd->inner)
         gr_redis_transaction_failed(session, call, result);
-    if (call->sets_ttl)
-        gr_map_remove(&session->calls, &call->link);
-    if (result->err == GR_OK && !call->sets_ttl) {
+    if (result->err == GR_OK) {
         take_result(session, call, result);
-    } else if (result->err != GR_OK &&
-               (!cmd->failed || unsure)) { // of what is refused, nothing else needs to be known
+    } else if (!cmd->failed || unsure) { // of what is refused, nothing else needs to be known
         gr_redis_fail_with(cmd, result);
         if (session->caller.active)
             gr_redis_call_failed(session, result);
     }
     if (cmd->failed && cmd->pending == 0)
         count_done(cmd);
-    else if (call->key != NULL && result->written && result->expires.ms == 0 && !cmd->failed &&
-             cmd->again == NULL)
-        set_default_ttl(session, call);
     if (cmd->again != NULL && cmd->total > 1) // A command has room for one request that waits.
         continue_call(session, call);
     gr_redis_go_on(session, cmd);

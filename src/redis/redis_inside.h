@@ -92,9 +92,7 @@ struct gr_redis_call {
     uint32_t index;
     uint8_t acks, durable; // replicas that acknowledged, when it wrote; that have synced it
     bool in, wrote, reads;
-    bool continues;           // it is not the first request of its call
-    bool sets_ttl;            // it follows a call of the command (redis_bucket-2)
-    const struct gr_key *key; // not NULL: such a call may have to follow this one
+    bool continues; // it is not the first request of its call
 };
 
 struct gr_redis_span {
@@ -135,7 +133,6 @@ struct gr_redis_command {
     enum gr_prefix prefix; // that precedes it
     enum gr_err err;       // behind `error`, if it is one of the core
     struct gr_redis_sample sample;
-    bool holds_reply; // a later call may still fail
     bool mute, kept, done, waiting, going, failed;
     bool timed_out; // while it waited
     bool stalled;   // its next request waits for the budget or the scheduler
@@ -678,11 +675,7 @@ void gr_redis_ask_flush(
 void gr_redis_use_bucket(struct gr_redis *session, struct gr_bytes name);
 // Those of the bucket, with those of the current call.
 struct gr_props gr_redis_props(const struct gr_redis *session, struct gr_bytes bucket);
-// True: the request may leave its key without the bucket's TTL.
-bool gr_redis_apply_props(struct gr_redis *session, struct gr_request *request);
-// The request that gives the key that TTL. False: the bucket has none any more.
-bool gr_redis_default_ttl(
-    const struct gr_redis *session, const struct gr_key *key, struct gr_request *ret);
+void gr_redis_apply_props(struct gr_redis *session, struct gr_request *request);
 
 // ---- redis_bounded.c -------------------------------------------------------------------------
 

@@ -330,7 +330,7 @@ static void conclude(struct gr_redis *session)
         memcpy(session->unselected, tx->unselected, sizeof tx->unselected);
     }
     tx->tag.is_strict |= tx->failure.degraded; // degraded-6
-    tx->tag.is_alone |= tx->failure.alone;     // transaction-9
+    tx->tag.is_alone |= tx->failure.alone;     // group-4
     if (tx->failure.err == GR_ERR_RESTART && back_off(session))
         return;
     if (failed) {

@@ -208,6 +208,9 @@ static void print_majority(const struct gr_redis *session, struct gr_writer *to)
     uint16_t order[GR_MEMBERS_MAX];
     const char *between = "; unreachable from this node: ";
     gr_redis_print(to, " (%u of %u owners are needed", ring->n / 2 + 1, ring->n);
+    const struct gr_node *node = host->node != NULL ? host->node(host->host) : NULL;
+    if (node != NULL && gr_node_lacks_voters(node))
+        gr_redis_print(to, ", and all members for a partition that has no voters yet");
     gr_ring_by_name(ring, order);
     for (uint16_t i = 0; i < ring->member_count; i++) {
         if (ring->member[order[i]].out || host->peer_up(host->host, order[i]))
@@ -242,7 +245,7 @@ enum gr_prefix gr_redis_result_text(
         gr_redis_print(to, "%s; no other replica is available",
             result->degraded
                 ? "fewer than R replicas answered, and they do not have the key or element"
-                : "a delete needs an owner of the key, and none answered");
+                : "this command needs an owner of the key, and none answered");
     } else if (result->err == GR_ERR_READ_QUORUM) {
         print_replicas(to, result, "R");
         gr_redis_print(to, " answered%s", owners);

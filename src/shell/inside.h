@@ -266,6 +266,9 @@ enum gr_status gr_talks_status(const struct gr_server *server, uint16_t member);
 struct gr_wall gr_talks_time(const struct gr_server *server);
 // This node knows what time it is, or nobody will tell (talk-2).
 bool gr_talks_know_time(struct gr_server *server);
+// A timestamp of that member is later than its recent ones. The node may begin to doubt its time.
+void gr_talks_examine_time(
+    struct gr_server *server, uint16_t member, struct gr_wall sent, struct gr_instant now);
 // How far the clock of a member's machine is ahead of that. False: it was not heard.
 bool gr_talks_ahead(const struct gr_server *server, uint16_t member, int64_t *ret_ms);
 

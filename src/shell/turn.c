@@ -129,6 +129,8 @@ static void step(struct gr_server *server, struct gr_event *event, struct gr_ins
     // talk-2: by 0 nothing has ended yet.
     event->wall = time->knows ? gr_time_at(time, now) : (struct gr_wall){0};
     event->unsure = !time->sure;
+    event->doubts_time = server->talks.members.doubt.is_open;
+    event->trusted_from = server->talks.members.doubt.trusted_from;
     event->waited.ns = GR_MAX(event->now.ns - arrived.ns, 0);
     turn->stepping = true;
     gr_node_step(server->node, event, &sink);
@@ -139,7 +141,13 @@ static void step(struct gr_server *server, struct gr_event *event, struct gr_ins
 void gr_turn_step(struct gr_server *server, struct gr_event *event)
 {
     bool reads = event->type == GR_EVENT_MESSAGE;
-    step(server, event, reads ? arrival(server) : GR_NEVER, gr_machine_now());
+    struct gr_instant now = gr_machine_now();
+    if (reads) { // node-6
+        struct gr_wall sent = {gr_hybrid_ms(event->message->hybrid)};
+        if (gr_doubt_is_news(&server->talks.members.doubt, event->peer, sent, now))
+            gr_talks_examine_time(server, event->peer, sent, now);
+    }
+    step(server, event, reads ? arrival(server) : GR_NEVER, now);
     if (server->space.wrote) // One turn can admit many large repairs.
         gr_space_check(server);
 }

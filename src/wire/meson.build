@@ -25,6 +25,8 @@ gr_wire_sources = files(
     'peer/frame_flush.c',
     'peer/frame_lag.c',
     'peer/frame_page.c',
+    'peer/frame_replica.c',
+    'peer/frame_result.c',
     'peer/handshake.c',
     'peer/join.c',
     'peer/layout.c',

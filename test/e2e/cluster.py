@@ -16,6 +16,7 @@ so whatever was sent while the timeline says "live" was sent to a live node.
 import atexit
 import itertools
 import os
+import re
 import secrets
 import shutil
 import signal
@@ -161,7 +162,16 @@ class Cluster:
             self.wait_ready(node)
         self.settle()
         self.meet_again()
+        self.wait_voters()
         return self
+
+    def wait_voters(self):
+        """A partition gets its first voters only while all members are up, so a fault must not come earlier."""
+        def has_voters(node):
+            with Resp(self.port(node)) as connection:
+                return not re.search(r"gramme_transfers_voting:[1-9]", str(connection.ask("INFO")))
+
+        wait_until(lambda: all(map(has_voters, self.nodes)), READY_S_MAX, "all partitions have their voters")
 
     def meet_again(self):
         """Until a founder has said itself where it is, the others go by anybody's cluster file, so a link

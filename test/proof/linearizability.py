@@ -61,6 +61,9 @@ def execute(values: dict[str, Any], command: Command) -> Any:
         case ("SET", key, value) | ("SET", key, value, "NX"):
             values[key] = value
             return "OK"
+        case ("SET", key, value, "GET"):
+            before, values[key] = values[key], value
+            return before
         case ("GETDEL" | "DEL" as name, key):
             before, values[key] = values[key], None
             return before if name == "GETDEL" else int(before is not None)

@@ -2,6 +2,7 @@
 
 A history has two keys with one hash tag, which are strings, counters or sets. Several histories are open at a time.
 Some are hot, so that commands race. Others last through several faults, so that a replica can miss their writes.
+The keys with the prefix CONDITIONAL are ordinary, and get only conditional commands.
 """
 from __future__ import annotations
 
@@ -11,7 +12,7 @@ import itertools
 import random
 import threading
 import time
-from collections.abc import Iterator
+from collections.abc import Iterator, Mapping, Sequence
 from concurrent.futures import ThreadPoolExecutor
 from typing import Any
 
@@ -38,13 +39,29 @@ REQUESTS = {
             ("SISMEMBER", 1, "SISMEMBER a member"), ("SCARD", 1, "SCARD a"), ("SMEMBERS", 3, "SMEMBERS a"),
             ("DEL", 1, "DEL a"), ("block", 2, "SMEMBERS a; SMEMBERS b")),
 }
-NAMES = sorted({name for requests in REQUESTS.values() for name, _, _ in requests})
+# A block that only reads may be stale on ordinary keys, so each of these has a read and then a certain write.
+CONDITIONAL_REQUESTS = {
+    "string": (("conditional SET NX", 4, "SET a new NX"), ("conditional SET GET", 2, "SET a new GET"),
+               ("conditional GETDEL", 4, "GETDEL a"), ("conditional block", 1, "GET a; SET b new"),
+               ("conditional block", 1, "GET a; SET a new; SET b new"),
+               ("conditional block", 1, "GET a; SET b new; DEL a")),
+    "counter": (("conditional block", 6, "GET b; INCR a"), ("conditional block", 3, "GET a; INCR a; INCR b"),
+                ("conditional GETDEL", 1, "GETDEL a")),
+    "set": (("conditional block", 2, "SMEMBERS a; SADD b member"),
+            ("conditional block", 4, "SMEMBERS a; SADD b member; SREM a member")),
+}
+CONDITIONAL = "conditional"
 DONE, REFUSED, INDETERMINATE = "done", "refused", "indeterminate"
 
 
+def requests_of(key_prefix: str) -> Mapping[str, Sequence[tuple[str, int, str]]]:
+    return CONDITIONAL_REQUESTS if key_prefix == CONDITIONAL else REQUESTS
+
+
 class History:
-    def __init__(self, name: str, kind: str) -> None:
-        self.kind, self.keys = kind, (f"{name}:a", f"{name}:b")
+    def __init__(self, key_prefix: str, number: int, kind: str) -> None:
+        self.kind, self.keys = kind, (f"{key_prefix}:{{{number}}}:a", f"{key_prefix}:{{{number}}}:b")
+        self.requests, self.is_conditional = requests_of(key_prefix)[kind], key_prefix == CONDITIONAL
         self.checker = Checker(self.keys)
         self.operations: list[Operation] = []  # those that are not checked yet
         self.running = self.indeterminate = 0
@@ -54,11 +71,16 @@ class History:
         return len(self.operations) >= OPERATIONS_MAX or self.indeterminate >= INDETERMINATE_MAX
 
     def draw(self, chance: random.Random, new: int) -> tuple[str, tuple[Command, ...]]:
-        name, _, text = chance.choices(REQUESTS[self.kind], [weight for _, weight, _ in REQUESTS[self.kind]])[0]
+        name, _, text = chance.choices(self.requests, [weight for _, weight, _ in self.requests])[0]
         a, b = chance.sample(self.keys, 2)
         words = {"a": a, "b": b, "new": str(new), "old": self.recent[a], "member": chance.choice("wxyz"),
                  "script": COMPARE_AND_SET}
         return name, tuple(tuple(words.get(word, word) for word in part.split()) for part in text.split(";"))
+
+    def read_both(self) -> tuple[Command, ...]:
+        reads = tuple(("SMEMBERS" if self.kind == "set" else "GET", key) for key in self.keys)
+        write = ("SADD" if self.kind == "set" else "SET", self.keys[0], "1")
+        return (*reads, write) if self.is_conditional else reads
 
     def add(self, operation: Operation) -> None:
         self.operations.append(operation)
@@ -80,8 +102,10 @@ def decoded(reply: Any) -> Any:
 class Recorder:
     """Runs the clients of all nodes during a `with` block. A client stays with its node, and repeats no request."""
 
-    def __init__(self, cluster: Any, key_prefix: str, seed: int) -> None:
-        self.cluster, self.key_prefix, self.seed = cluster, key_prefix, seed
+    def __init__(self, cluster: Any, key_prefixes: Sequence[str], seed: int) -> None:
+        self.cluster, self.key_prefixes, self.seed = cluster, key_prefixes, seed
+        self.names = {name for key_prefix in key_prefixes for requests in requests_of(key_prefix).values()
+                      for name, _, _ in requests}
         self.began, self.over, self.lock = time.monotonic(), threading.Event(), threading.Lock()
         self.numbers, self.values = itertools.count(), itertools.count(1000, 1000)
         self.open = [self.new_history() for _ in range(OPEN_HISTORIES)]
@@ -110,7 +134,8 @@ class Recorder:
 
     def new_history(self) -> History:
         number = next(self.numbers)
-        return History(f"{self.key_prefix}:{{{number}}}", ("string", "counter", "string", "set")[number % 4])
+        turn, place = divmod(number, len(self.key_prefixes))
+        return History(self.key_prefixes[place], number, ("string", "counter", "string", "set")[turn % 4])
 
     @contextlib.contextmanager
     def some_history(self, chance: random.Random) -> Iterator[History]:
@@ -186,6 +211,5 @@ class Recorder:
         """Adds a successful read of both keys to each history."""
         with Resp(self.cluster.port(node), WAIT_S) as connection:
             for history in histories:
-                reads = tuple(("SMEMBERS" if history.kind == "set" else "GET", key) for key in history.keys)
-                wait_until(lambda: self.request(connection, node, history, reads) == DONE, WAIT_S,
+                wait_until(lambda: self.request(connection, node, history, history.read_both()) == DONE, WAIT_S,
                            f"n{node} reads {history.keys[0]}")

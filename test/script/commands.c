@@ -92,7 +92,6 @@ static void read_command(struct words *words, const struct line *line, struct gr
         .age = (uint64_t)option(words, line, "age"),
         .has_lock = words_flag(line, "has-lock"),
         .has_others = words_flag(line, "has-others"),
-        .shares = words_flag(line, "shares"),
         .fails_over = words_flag(line, "fails-over"),
         .keeps_lock = words_flag(line, "keeps-lock")};
     if (option(words, line, "sent") != 0)
@@ -212,7 +211,6 @@ static void show_command(struct text *text, struct words *words, const struct gr
     }
     show_flag(text, command->has_lock, "has-lock");
     show_flag(text, command->has_others, "has-others");
-    show_flag(text, command->shares, "shares");
     show_flag(text, command->keeps_lock, "keeps-lock");
     text_add(text, " within=%ums", m->deadline_ms);
     if (command->replica != NULL) {

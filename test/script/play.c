@@ -6,7 +6,8 @@
 //
 //   canaries early-ok no-dedupe          rules whose absence this script must notice (script.c)
 //   ring q=8 n=3 members=4 self=0 [r=2 w=2 calls= memory= queue= headers= hints= durability=
-//        rest= patience= slices= sweep exchange= grace= scrub= sites=aabb hosts=0012 failover= pings]
+//        rest= patience= slices= sweep exchange= grace= scrub= sites=aabb hosts=0012 failover= pings
+//        available]
 //                                        the first event; `sweep`: housekeeping's scans are shown
 //                                        too; `slices`: of it, that may begin in a second;
 //                                        `sites`: a letter for each member. R and W may be `local`
@@ -200,6 +201,7 @@ static void on_ring(struct player *player, const struct line *line, enum gr_cana
     config.lag_interval.ns = 0; // test/unit/lag_test.c has the polls
     config.skips_checks = true; // test/unit/health_test.c has those
     config.skips_claims = true; // test/unit/claim_test.c has those
+    config.skips_terms = true;  // test/unit/terms_test.c has those
     config.r = words_quorum(&player->words, line, "r", "2");
     config.w = words_quorum(&player->words, line, "w", "2");
     config.calls_max = (uint32_t)number_or(player, line, "calls", "100");
@@ -219,6 +221,7 @@ static void on_ring(struct player *player, const struct line *line, enum gr_cana
     config.durability = rings_durability(line, GR_DURABILITY_COMMIT);
     config.background.slice_rate_min = config.background.slice_rate_max =
         (uint32_t)number_or(player, line, "slices", "8192");
+    config.is_available = words_flag(line, "available");
     config.newcomer = words_flag(line, "newcomer");
     config.spoken = (uint8_t)number_of(player, line, "spoken");
     config.spoken = config.spoken != 0 ? config.spoken : GR_SPOKEN_NEWEST;

@@ -52,8 +52,11 @@ static inline const struct gr_strict_state *some_strict_state(
 static inline const struct gr_ballot *some_ballot(struct gr_random *random, struct gr_arena *arena)
 {
     struct gr_ballot *ballot = gr_arena_new(arena, struct gr_ballot);
-    ballot->kind = (enum gr_ballot_kind)gr_random_below(random, GR_BALLOT_ACCEPT_LOSS + 1);
+    ballot->kind = (enum gr_ballot_kind)gr_random_below(random, GR_BALLOT_SITE_POLL + 1);
     ballot->bid = (enum gr_bid)gr_random_below(random, GR_BID_NEEDED + 1);
+    ballot->ends_claims = some_flag(random);
+    if (ballot->kind == GR_BALLOT_SITE_POLL)
+        ballot->avoided = (uint8_t)gr_random_below(random, UINT8_MAX + 1);
     ballot->state = ballot->kind == GR_BALLOT_PROPOSE ? some_strict_state(random, arena) : NULL;
     ballot->epoch = ballot->state != NULL ? ballot->state->epoch : some_epoch(random);
     return ballot;
@@ -118,6 +121,7 @@ static inline bool same_strict_state(
 static inline bool same_ballot(const struct gr_ballot *a, const struct gr_ballot *b)
 {
     return a->kind == b->kind && a->bid == b->bid && gr_epoch_compare(a->epoch, b->epoch) == 0 &&
+           a->ends_claims == b->ends_claims && a->avoided == b->avoided &&
            same_strict_state(a->state, b->state);
 }
 

@@ -20,16 +20,23 @@ static void expect_one_winner(void)
     trio_check(winners == 1, "one client wins");
 }
 
-// claim-1, claim-2.
 static void rings_differ(void)
 {
     trio_ring("BCA", "B");
     expect_one_winner();
 }
 
+// claim-1, claim-2.
+static void rings_differ_under_claims(void)
+{
+    trio_skip_terms();
+    rings_differ();
+}
+
 // claim-3.
 static void the_steady_state_needs_no_claim(void)
 {
+    trio_skip_terms();
     trio_expect(B, "APPEND k a", "1");
     uint64_t claims = trio_sent(GR_MSG_BID);
     trio_everywhere("PERSIST k", "0");
@@ -40,6 +47,7 @@ static void the_steady_state_needs_no_claim(void)
 // claim-6. C cannot coordinate, so it grants the claims of both.
 static void a_rival_returns(void)
 {
+    trio_skip_terms();
     trio_ring("BCA", "B");
     trio_event(C, (struct gr_event){.type = GR_EVENT_SERVICE, .service = GR_SERVICE_STARTING});
     trio_link(A, B, false);
@@ -54,6 +62,7 @@ static void a_rival_returns(void)
 // claim-5. The acknowledgments of A's first write are lost.
 static void a_waiting_reply_refuses_no_claim(void)
 {
+    trio_skip_terms();
     trio_expect(A, "APPEND k a", "1");
     trio_drop(GR_MSG_ACK, true);
     trio_begin(A, "APPEND k b");
@@ -72,6 +81,7 @@ static void a_waiting_reply_refuses_no_claim(void)
 // claim-5. The command at A has read the key at the other owners, and waits for its own disk.
 static void a_stuck_command_follows_the_claimant(void)
 {
+    trio_skip_terms();
     trio_expect(A, "APPEND k a", "1");
     trio_config(A)->cache_bytes_max = 0;
     trio_restart(A);
@@ -89,6 +99,7 @@ static void a_stuck_command_follows_the_claimant(void)
 // claim-5, claim-8. Only the block's first key fails over. A is alive, and has a lock on the second.
 static void a_block_claims_after_its_failover(void)
 {
+    trio_skip_terms();
     trio_hold_lock("y", true);
     begin_block(B, "APPEND x a", "APPEND y a");
     trio_mute_link(A, B, true);
@@ -103,6 +114,7 @@ static void a_block_claims_after_its_failover(void)
 // claim-10.
 static void a_claim_ends_with_its_sender(void)
 {
+    trio_skip_terms();
     trio_drop(GR_MSG_BID, true);
     trio_begin(C, "APPEND k a");
     trio_pass(10);
@@ -118,6 +130,7 @@ static void a_claim_ends_with_its_sender(void)
 // adopt-5. R and W are 3.
 static void n_shrinks_during_a_claim(void)
 {
+    trio_skip_terms();
     trio_drop(GR_MSG_BID, true);
     trio_begin(A, "APPEND k a");
     trio_pass(10);
@@ -145,6 +158,7 @@ static void n_shrinks_during_a_block(void)
 // claim-4.
 static void claims_do_not_deadlock(void)
 {
+    trio_skip_terms();
     trio_ring("BCA", "B");
     trio_reconnect(B); // its backoff gets another seed
     begin_block(A, "APPEND x a", "APPEND y a");
@@ -161,6 +175,7 @@ static void claims_do_not_deadlock(void)
 // claim-1. B was silent once, and its answers now take longer than failover_timeout.
 static void a_slow_rival_is_awaited(void)
 {
+    trio_skip_terms();
     trio_config(A)->failover_timeout = gr_span_ms(TRIO_DELAY_MS / 4);
     trio_restart(A);
     trio_pass(10000);
@@ -176,104 +191,10 @@ static void a_slow_rival_is_awaited(void)
     trio_check(trio_reached(A, GR_PROBE_PEER_SILENT) == 1, "the rival is silent only once");
 }
 
-// execute-8. The claim, the read and the write each take TRIO_DELAY_MS.
-static void a_slow_claim_overlaps_the_read(void)
-{
-    trio_pass(1000);
-    trio_delay(A, true);
-    int64_t begun = trio_ms();
-    trio_expect(A, "APPEND k a", "1");
-    trio_check((trio_ms() - begun) / TRIO_DELAY_MS == 2, "less than three round trips are needed");
-}
-
-static void begin_early_read(void)
-{
-    uint64_t reads = trio_sent(GR_MSG_READ);
-    trio_begin(A, "SETNX k a");
-    trio_pass(1);
-    trio_check(trio_sent(GR_MSG_READ) == reads, "the read waits until the claim is late");
-    trio_pass(TRIO_DELAY_MS * 3 / 4);
-    trio_check(trio_sent(GR_MSG_READ) > reads, "the read has begun");
-}
-
-// A reads early while its claims are lost. B then wins the key, and A's replica misses that write.
-static void lose_after_early_read(int64_t pause_ms)
-{
-    trio_anew_with(TRIO);
-    trio_ring("BCA", "B");
-    trio_expect(B, "DEL k", "0");
-    trio_pass(1000);
-    trio_drop(GR_MSG_BID, true);
-    trio_delay(A, true);
-    begin_early_read();
-    trio_delay(A, false);
-    trio_pass(pause_ms);
-    trio_low_space(A, true);
-    trio_expect(B, "SETNX k b", "1");
-}
-
-static void expect_loss(void)
-{
-    trio_low_space(A, false);
-    trio_drop(GR_MSG_BID, false);
-    trio_expect(A, "", "0");
-}
-
-// execute-8. The grants arrive before or after the delayed answers to the read.
-static void a_rival_writes_after_the_early_read(void)
-{
-    for (int64_t pause_ms = 0; pause_ms < TRIO_DELAY_MS; pause_ms += 7) {
-        lose_after_early_read(pause_ms);
-        expect_loss();
-    }
-}
-
-// claim-7.
-static void a_rival_writes_and_restarts(void)
-{
-    lose_after_early_read(0);
-    trio_restart(B);
-    expect_loss();
-}
-
-// execute-8.
-static void a_rival_writes_and_fails(void)
-{
-    lose_after_early_read(0);
-    trio_cut(B);
-    expect_loss();
-}
-
-// execute-8. The early read ends long before the grants, and A's replica misses the plain write.
-static void a_finished_early_read_is_repeated(void)
-{
-    trio_pass(1000);
-    trio_drop(GR_MSG_BID, true);
-    begin_early_read();
-    trio_low_space(A, true);
-    trio_expect(B, "SET k b", "OK");
-    expect_loss();
-}
-
-// execute-8. The read times out before or after the grant.
-static void a_failed_early_read_is_repeated(void)
-{
-    for (int64_t claim_ms = 100; claim_ms < 1500; claim_ms += 130) {
-        trio_anew_with(TRIO);
-        trio_expect(B, "SET k b", "OK");
-        trio_pass(1000);
-        trio_drop(GR_MSG_BID, true);
-        trio_drop(GR_MSG_STATE, true);
-        begin_early_read();
-        trio_pass(claim_ms);
-        trio_drop(GR_MSG_STATE, false);
-        expect_loss();
-    }
-}
-
 // A hands its partitions to B while C has locks there.
 static void a_former_owner_commits(void)
 {
+    trio_skip_terms();
     trio_anew_with(1);
     begin_block(C, "APPEND x c", "APPEND y c");
     trio_delay(C, true);
@@ -305,7 +226,9 @@ static void a_write_waits_for_two_hosts(void)
 int main(void)
 {
     static const struct trio_story stories[] = {
-        {"SETNX has one winner while the rings differ", rings_differ, 2, {GR_CANARY_UNCLAIMED}},
+        {"SETNX has one winner while the rings differ", rings_differ, 2, {0}},
+        {"claims give one winner while the rings differ", rings_differ_under_claims, 2,
+            {GR_CANARY_UNCLAIMED}},
         {"the steady state needs no claim", the_steady_state_needs_no_claim, 2, {0}},
         {"SETNX has one winner after a rival returns", a_rival_returns, 2, {0}},
         {"a waiting reply refuses no claim", a_waiting_reply_refuses_no_claim, 2, {GR_CANARY_NONE}},
@@ -317,12 +240,6 @@ int main(void)
         {"N shrinks during a block", n_shrinks_during_a_block, 3, {0}},
         {"claims do not deadlock", claims_do_not_deadlock, 2, {0}},
         {"a slow rival is awaited", a_slow_rival_is_awaited, 2, {GR_CANARY_UNCLAIMED}},
-        {"a slow claim overlaps the read", a_slow_claim_overlaps_the_read, 2, {0}},
-        {"a rival writes after the early read", a_rival_writes_after_the_early_read, 2, {0}},
-        {"a rival writes and restarts", a_rival_writes_and_restarts, 2, {0}},
-        {"a rival writes and fails", a_rival_writes_and_fails, 2, {0}},
-        {"a finished early read is repeated", a_finished_early_read_is_repeated, 2, {0}},
-        {"a failed early read is repeated", a_failed_early_read_is_repeated, 2, {0}},
         {"a former owner commits", a_former_owner_commits, 1, {0}},
         {"a write waits for two hosts", a_write_waits_for_two_hosts, 2, {GR_CANARY_ONE_HOST}},
     };

@@ -131,6 +131,7 @@ static void slow_replica_is_read_once(void)
 // claim-5.
 static void failover_needs_no_claim(void)
 {
+    trio_skip_terms();
     trio_expect(C, "APPEND k a", "1");
     uint64_t claims = trio_sent(GR_MSG_BID);
     trio_event(A, (struct gr_event){.type = GR_EVENT_STORE, .status = GR_ERR_STALLED});
@@ -173,6 +174,7 @@ static void lock_delays_pruning(void)
 // commit-3. The reads slow the commit down, so the last key is sent after the failure.
 static void commit_continues(void)
 {
+    trio_anew_with_partitions(256, TRIO); // The keys of one partition are sent together.
     trio_begin(B, stub_eval("INCR", 200));
     trio_pass(1);
     revoke_lock("k60");
@@ -228,7 +230,10 @@ static void fill_with_foreign_share(void)
     fill();
     trio_cut(A);
     trio_expect(B, "ZINCRBY z 1 m0", "1");
-    trio_mend();
+    for (int i = 0; i < 2; i++) { // A learns that it has lost the term, and then takes it back.
+        trio_mend();
+        trio_expect(A, "PERSIST z", "0");
+    }
 }
 
 // solo-1.

@@ -108,18 +108,18 @@ static void removals_and_ttl_updates_work(void)
 static void a_miss_is_refused(void)
 {
     lose_an_owner();
-    trio_expect(C, "DEL absent", "-TRYAGAIN");
     trio_expect(C, "EXPIRE absent 10", "-TRYAGAIN");
     trio_expect(C, "HDEL hash f absent", "-TRYAGAIN");
     trio_expect(C, "HLEN hash", "2");
 }
 
-// degraded-1.
+// degraded-2.
 static void a_newer_version_survives(void)
 {
     lose_an_owner();
-    trio_check(trio_ask(B, "GR.PUT k \"\" newer W 1")[0] != '-', "the other owner takes a write");
     trio_expect(C, "DEL k", "1");
+    trio_pass(10);
+    trio_check(trio_ask(B, "GR.PUT k \"\" newer W 1")[0] != '-', "the other owner takes a write");
     trio_mend();
     trio_everywhere("GET k", "newer");
 }
@@ -223,6 +223,8 @@ static void siblings_are_copied_without_an_owner(void)
         trio_ask(C, "GR.PUT k \"\" early")[0] != '-' && trio_ask(C, "GR.PUT k \"\" late")[0] != '-',
         "siblings are written");
     trio_expect(C, "SET copy old", "OK");
+    trio_expect(C, "COPY k copy REPLACE", "-TRYAGAIN");
+    trio_set(GR_AGREED_CONDITIONAL, GR_CONDITIONAL_AVAILABLE);
     trio_expect(C, "COPY k copy REPLACE", "1");
     trio_mend();
     expect_siblings("copy");
@@ -239,12 +241,14 @@ static void hidden_siblings_are_deleted(void)
 
 // ---- hints with a part of the value (get-9) ----------------------------------------------------
 
-// A is the only owner. It has counted 100, and a hint has 5 more.
+// A is the only owner. It has counted 100, and a hint has 5 more. Only `conditional = available` lets that
+// hint answer alone.
 static void hint_an_increment(int64_t read_timeout_ms)
 {
     trio_anew_with(1);
     trio_config(B)->read_timeout = gr_span_ms(read_timeout_ms);
     trio_restart(B);
+    trio_set(GR_AGREED_CONDITIONAL, GR_CONDITIONAL_AVAILABLE);
     trio_expect(B, "INCRBY n 100", "100");
     trio_cut(A);
     trio_expect(B, "INCRBY n 5", "5");

@@ -192,6 +192,7 @@ static void both_succeed(void)
 
 static void both_watch(void)
 {
+    trio_skip_terms();
     trio_skip_claims(A); // C would otherwise coordinate for both
     trio_skip_claims(B);
     trio_mend();

@@ -83,6 +83,7 @@ static inline void add_run(
     request->options = (uint8_t)gr_random_below(random, 2 * GR_ONLY_EQUAL);
     request->default_ttl_s = gr_verb_may_create(request->verb) ? request->limit / 2 : 0;
     request->renews_ttl = request->limit % 2;
+    request->ttl_from.ms = request->limit % 3 == 0 ? 0 : request->limit;
     if (request->verb == GR_VERB_POP)
         request->scope = (struct gr_scope){
             .type = GR_TYPE_LIST, .section = some_section(random, arena, GR_ORDER_SCORE)};
@@ -126,22 +127,29 @@ static inline const struct gr_command *some_command(
     command->accepts_full = some_flag(random);
     command->fails_over = some_flag(random);
     command->insists = some_flag(random);
-    command->linearizable = some_flag(random);
-    if (command->linearizable) {
+    command->mode = (enum gr_command_mode)gr_random_below(random, GR_MODE_STRICT + 1);
+    if (command->mode != GR_MODE_CLAIM) {
+        bool is_strict = command->mode == GR_MODE_STRICT;
+        command->is_conditional =
+            is_strict || (command->mode == GR_MODE_AGREED && some_flag(random));
+        command->stamp = some_flag(random) ? gr_random_next(random) : 0;
         command->is_preferred = some_flag(random);
         command->avoided = (uint8_t)gr_random_below(random, UINT8_MAX + 1);
         command->is_urgent = some_flag(random);
-        command->peeks = command->kind == GR_COMMAND_LOCK && some_flag(random);
+        command->peeks = command->is_conditional &&
+                         command->kind == (is_strict ? GR_COMMAND_LOCK : GR_COMMAND_RUN) &&
+                         some_flag(random);
         command->is_put = command->kind == GR_COMMAND_RUN && some_flag(random);
         if (command->is_put)
             request->context = some_context(random, arena);
-        command->parts = (uint32_t)some_u64(random);
+        command->parts = command->mode >= GR_MODE_AGREED ? (uint32_t)some_u64(random) : 0;
     }
     if (command->kind == GR_COMMAND_LOCK) {
+        if (command->mode == GR_MODE_AGREED)
+            request->transaction.time.ms = (int64_t)(some_u64(random) >> 1);
         command->age = gr_random_next(random);
         command->has_lock = some_flag(random);
         command->has_others = some_flag(random);
-        command->shares = some_flag(random);
         command->anyhow = some_flag(random);
         command->ignores_string = command->age % 2 == 0;
         command->counted = some_flag(random);
@@ -157,6 +165,7 @@ static inline const struct gr_command *some_command(
     }
     command->time_us = some_flag(random) ? (int64_t)some_u64(random) : 0;
     command->keeps_lock = some_flag(random);
+    command->follows = some_flag(random);
     command->confirms = command->transaction % 2 == 0;
     command->draft = some_record(random, arena, SOME_ALL);
     return command;
@@ -175,13 +184,21 @@ static inline const struct gr_result *some_result(struct gr_random *random, stru
             grant->pen.actor = GR_STRICT_ACTOR;
             grant->term = gr_random_next(random) | 1;
             grant->now.ms = (int64_t)(some_u64(random) >> 1);
+            grant->has_majority = grant->is_confirmed = true;
+        } else if (some_flag(random)) {
+            grant->term = gr_random_next(random) | 1;
+            grant->kept_bytes = (uint32_t)some_u64(random);
+            grant->has_majority = some_flag(random);
+            grant->is_confirmed = some_flag(random);
         }
         grant->pen.member = gr_random_below(random, GR_MEMBER_ID_MAX + 1);
         grant->pen.over = (uint32_t)some_u64(random);
         grant->state = some_record(random, arena, SOME_ALL);
         grant->keeps_value =
             grant->state.count == 1 && grant->state.folder == NULL && grant->pen.over % 2 == 0;
+        grant->lacks_owners = result->existed; // The two share a flag.
         result->grant = grant;
+        result->existed = result->written = false;
         result->time_us = some_flag(random) ? (int64_t)some_u64(random) : 0;
         return result;
     }
@@ -230,6 +247,7 @@ static inline void add_command(
             fingerprint[i] = gr_random_next(random);
         }
         m->match.key_list = key;
+        m->match.is_for_expiry = some_flag(random);
         m->match.fingerprint_list = fingerprint;
     }
     if (m->type == GR_MSG_CLAIMED)
@@ -281,9 +299,9 @@ static inline bool same_request(const struct gr_request *a, const struct gr_requ
                 a->pr == b->pr && a->w == b->w && a->pw == b->pw && a->dw == b->dw &&
                 a->timeout.ns == b->timeout.ns && same_scope(&a->scope, &b->scope) &&
                 a->scope.type == b->scope.type && gr_bytes_equal(a->value, b->value) &&
-                a->expires.ms == b->expires.ms && a->verb == b->verb &&
-                a->condition == b->condition && a->nx == b->nx && a->xx == b->xx &&
-                a->keep_ttl == b->keep_ttl && a->want_old == b->want_old &&
+                a->expires.ms == b->expires.ms && a->ttl_from.ms == b->ttl_from.ms &&
+                a->verb == b->verb && a->condition == b->condition && a->nx == b->nx &&
+                a->xx == b->xx && a->keep_ttl == b->keep_ttl && a->want_old == b->want_old &&
                 a->persist == b->persist && a->add == b->add && a->amount == b->amount &&
                 a->limit == b->limit && a->options == b->options &&
                 a->default_ttl_s == b->default_ttl_s && a->renews_ttl == b->renews_ttl &&
@@ -297,14 +315,16 @@ static inline bool same_command(const struct gr_command *a, const struct gr_comm
 {
     return a->kind == b->kind && same_request(&a->request, &b->request) &&
            a->transaction == b->transaction && a->age == b->age && a->has_lock == b->has_lock &&
-           a->has_others == b->has_others && a->shares == b->shares && a->anyhow == b->anyhow &&
+           a->has_others == b->has_others && a->anyhow == b->anyhow &&
            a->ignores_string == b->ignores_string && a->counted == b->counted &&
            a->keeps_lock == b->keeps_lock && a->confirms == b->confirms &&
            a->degraded == b->degraded && a->accepts_full == b->accepts_full &&
            a->fails_over == b->fails_over && a->insists == b->insists && a->time_us == b->time_us &&
            a->request.sent == b->request.sent && same_record(&a->draft, &b->draft) &&
            a->local == b->local && a->counts == b->counts && a->refusal == b->refusal &&
-           a->linearizable == b->linearizable && a->is_preferred == b->is_preferred &&
+           a->mode == b->mode && a->request.transaction.time.ms == b->request.transaction.time.ms &&
+           a->is_conditional == b->is_conditional && a->stamp == b->stamp &&
+           a->follows == b->follows && a->is_preferred == b->is_preferred &&
            a->avoided == b->avoided && a->is_urgent == b->is_urgent && a->peeks == b->peeks &&
            a->parts == b->parts && a->is_put == b->is_put &&
            gr_context_equal(&a->request.context, &b->request.context);
@@ -316,7 +336,9 @@ static inline bool same_grant(const struct gr_lock_grant *a, const struct gr_loc
         return a == b;
     return gr_actor_compare(a->pen.actor, b->pen.actor) == 0 && a->pen.member == b->pen.member &&
            a->pen.over == b->pen.over && a->term == b->term && a->now.ms == b->now.ms &&
-           a->keeps_value == b->keeps_value && same_record(&a->state, &b->state);
+           a->keeps_value == b->keeps_value && a->kept_bytes == b->kept_bytes &&
+           a->lacks_owners == b->lacks_owners && a->has_majority == b->has_majority &&
+           a->is_confirmed == b->is_confirmed && same_record(&a->state, &b->state);
 }
 
 static inline bool same_result(const struct gr_result *a, const struct gr_result *b)

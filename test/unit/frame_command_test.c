@@ -69,13 +69,13 @@ static void test_command_fields(void **state)
     assert_int_equal(patched(m, BEHIND + 9, 0xfe), GR_OK);
     command = valid(GR_COMMAND_COMMIT);
     CHECK_BYTE(m, BEHIND, 1, 0);
-    CHECK_BYTE(m, BEHIND + 11, 3, 4);
+    CHECK_BYTE(m, BEHIND + 11, 7, 8);
     struct gr_sibling sibling = {.dot = {{1, 1}, 1}};
     command.draft = (struct gr_record){.sibling = &sibling, .count = 1};
     assert_int_equal(patched(m, 0, 0), GR_OK);
     sibling.bare = true; // kept_value-3
     assert_int_equal(patched(m, 0, 0), GR_OK);
-    command.linearizable = true;
+    command.mode = GR_MODE_STRICT;
     command.parts = 1;
     assert_int_equal(patched(m, 0, 0), GR_ERR_MALFORMED);
 }

@@ -181,7 +181,8 @@ static inline struct gr_msg_delta some_delta(struct gr_random *random, struct gr
         .relay_count = kind == 2 ? (uint32_t)gr_random_below(random, GR_REPLICAS_MAX) : 0,
         .must_sync = some_flag(random),
         .doubtful = some_flag(random),
-        .degraded = some_flag(random)};
+        .degraded = some_flag(random),
+        .stamp = some_flag(random) ? gr_random_next(random) : 0};
     delta.without_values = delta.owed_to == 0 && delta.record.folder == NULL && some_flag(random);
     if (delta.without_values)
         delta.record = gr_record_copy(arena, &delta.record, true);
@@ -193,7 +194,10 @@ static inline struct gr_msg_state some_key_state(struct gr_random *random, struc
     struct gr_msg_state state = {.record = some_record(random, arena, SOME_ANY),
         .has_recency = some_flag(random),
         .unverified = some_flag(random),
-        .marked = some_flag(random)};
+        .marked = some_flag(random),
+        .has_stamp = some_flag(random)};
+    if (gr_random_chance(random, 200))
+        state.agreed = some_lists(random, arena, 1).clock;
     if (state.has_recency) {
         state.recency.ring = gr_random_next(random);
         state.recency.known = some_flag(random);
@@ -215,13 +219,19 @@ static inline void add_request(
     if (m->type == GR_MSG_ACK) {
         struct gr_record report = some_record(random, arena, SOME_ALL);
         static const uint64_t further[] = {UINT64_MAX, 1, 77};
-        m->ack =
-            (struct gr_msg_ack){some_flag(random), report.count > 0 ? report : GR_RECORD_NOTHING,
-                further, (uint32_t)(member % (GR_COUNT(further) + 1))};
+        m->ack = (struct gr_msg_ack){.durable = some_flag(random),
+            .report = report.count > 0 ? report : GR_RECORD_NOTHING,
+            .further_list = further,
+            .further_count = (uint32_t)(member % (GR_COUNT(further) + 1)),
+            .has_other_stamp = member % 3 == 0};
     }
     if (m->type == GR_MSG_READ)
-        m->read = (struct gr_msg_read){
-            some_scope(random, arena), member, some_flag(random), some_flag(random)};
+        m->read = (struct gr_msg_read){.scope = some_scope(random, arena),
+            .owed_to = member,
+            .without_values = some_flag(random),
+            .bounded = some_flag(random),
+            .stamp = some_flag(random) ? gr_random_next(random) : 0,
+            .wants_agreed = some_flag(random)};
     if (m->type == GR_MSG_STATE)
         m->state = some_key_state(random, arena);
     if (m->type == GR_MSG_REPAIR)
@@ -385,7 +395,7 @@ static inline bool same_delta(const struct gr_msg_delta *a, const struct gr_msg_
 {
     return SAME_BY(same_record, record) && SAME_BY(gr_dot_equal, dot) && SAME(owed_to) &&
            SAME_LIST(relay_list, relay_count) && SAME(asked_by) && SAME(must_sync) &&
-           SAME(doubtful) && SAME(degraded) && SAME(without_values);
+           SAME(doubtful) && SAME(degraded) && SAME(without_values) && SAME(stamp);
 }
 
 static inline bool same_drawn(const struct gr_msg_drawn *a, const struct gr_msg_drawn *b)
@@ -398,12 +408,13 @@ static inline bool same_key_state(const struct gr_msg_state *a, const struct gr_
 {
     return SAME_BY(same_record, record) && SAME_CLOCKS(clock, 1) &&
            SAME_ITEMS(page_digests, GR_PAGES) && SAME(has_recency) && SAME(recency.ring) &&
-           SAME(recency.known) && SAME(recency.lag.ns) && SAME(unverified) && SAME(marked);
+           SAME(recency.known) && SAME(recency.lag.ns) && SAME(unverified) && SAME(marked) &&
+           SAME(has_stamp) && SAME_CLOCKS(agreed, 1);
 }
 
 static inline bool same_match(const struct gr_msg_match *a, const struct gr_msg_match *b)
 {
-    bool same = SAME_LIST(fingerprint_list, key_count);
+    bool same = SAME_LIST(fingerprint_list, key_count) && SAME(is_for_expiry);
     for (uint32_t i = 0; same && i < a->key_count; i++)
         same = SAME_BY(same_key, key_list[i]);
     return same;
@@ -508,7 +519,8 @@ static inline bool same_fields(const struct gr_message *a, const struct gr_messa
     case GR_MSG_DELTA:
         return SAME_BY(same_delta, delta);
     case GR_MSG_ACK:
-        return SAME(ack.durable) && SAME_BY(same_record, ack.report) && SAME(ack.further_count) &&
+        return SAME(ack.durable) && SAME(ack.has_other_stamp) && SAME_BY(same_record, ack.report) &&
+               SAME(ack.further_count) &&
                (a->ack.further_count == 0 || memcmp(a->ack.further_list, b->ack.further_list,
                                                  a->ack.further_count * sizeof(uint64_t)) == 0);
     case GR_MSG_DRAW:
@@ -517,7 +529,7 @@ static inline bool same_fields(const struct gr_message *a, const struct gr_messa
         return SAME_BY(same_drawn, drawn);
     case GR_MSG_READ:
         return SAME_BY(same_scope, read.scope) && SAME(read.owed_to) && SAME(read.without_values) &&
-               SAME(read.bounded);
+               SAME(read.bounded) && SAME(read.stamp) && SAME(read.wants_agreed);
     case GR_MSG_STATE:
         return SAME_BY(same_key_state, state);
     case GR_MSG_REPAIR:

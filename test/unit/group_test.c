@@ -169,8 +169,10 @@ static void own_outcomes(void)
     lose_lock("EVAL INCR 1 a;EVAL INCR 1 lost;EVAL INCR 1 b", "1 -NOTDONE 1", "[1 1 nil]");
 }
 
+// A commit without a term writes each key on its own.
 static void seen_change_is_not_rejected(void)
 {
+    trio_skip_terms();
     trio_set(GR_AGREED_WRITE_ORDER, GR_WRITE_ORDER_OVERLAP);
     lose_lock("EVAL INCR 1 a;EVAL INCR 1 lost;GET lost;EVAL INCR 2 lost b",
         "1 -INCOMPLETE -NOTDONE -INCOMPLETE", "[1 1 nil]");
@@ -235,27 +237,6 @@ static void undeclared_keys_alternate(void)
     trio_expect(B, "EXISTS a b", "0");
 }
 
-// transaction-9, usage-2, usage-3.
-static void wrong_prediction(void)
-{
-    for (int i = 0; i < 8; i++)
-        trio_expect(B, "EVAL GET 1 k", "1");
-    pipeline(B, "MULTI;GET k;INCR k;EXEC", "OK QUEUED QUEUED [nil 1]");
-    for (int i = 0; i < 8; i++)
-        trio_expect(B, "EVAL GET 1 k", "1");
-    pipeline(B, "MULTI;GET k;INCR k;EXEC", "OK QUEUED QUEUED [1 2]");
-    trio_check(gr_node_stats(trio_node(B)).restarts == 1, "only the first writer restarts");
-}
-
-// transaction-9. The read arrives while the commit that GR.GET has caused is in flight.
-static void no_shared_lock_after_commit(void)
-{
-    for (int i = 0; i < 8; i++)
-        trio_expect(B, "EVAL GET 1 k", "1");
-    (void)trio_replies(B, send_all(B, "MULTI;INCR a;INCR a;GR.GET b;GET k;INCR k;EXEC"));
-    trio_everywhere("MGET a k", "[2 1]");
-}
-
 static void ttl_counts_from_its_unit(void)
 {
     trio_hold_lock("slow", true);
@@ -266,7 +247,7 @@ static void ttl_counts_from_its_unit(void)
     trio_expect(C, "SET lease c NX", "nil");
 }
 
-// usage-4.
+// usage-2.
 static void groups_that_always_dissolve(void)
 {
     queue_up("MULTI;INCR hot;EXEC", "MULTI;INCR hot;EXEC");
@@ -317,6 +298,7 @@ static void later_unit_loses_a_lock(void)
     trio_mend();
     char first = letter_at(A, 'a'), kept = letter_at(A, (char)(first + 1)),
          lost = letter_at(C, 'a');
+    (void)trio_ask(B, "DEL %c %c %c", first, kept, lost); // An election would wait for syncs.
     char commands[64];
     snprintf(commands, sizeof commands, "EVAL INCR 1 %c;EVAL INCR 2 %c %c", first, kept, lost);
     trio_hold_syncs(true);
@@ -367,9 +349,6 @@ int main(void)
         {"a script that reads stays behind the one before", read_follows_write, 2, {0}},
         {"a reused key ends a group", reused_key_ends_the_group, 2, {GR_CANARY_NONE}},
         {"alternating undeclared keys dissolve a group", undeclared_keys_alternate, 2, {0}},
-        {"a write under a shared lock restarts", wrong_prediction, 2, {GR_CANARY_SHARED_WRITTEN}},
-        {"a block that has begun to commit takes no shared lock", no_shared_lock_after_commit, 2,
-            {GR_CANARY_NONE}},
         {"a TTL counts from its own unit", ttl_counts_from_its_unit, 2, {GR_CANARY_NONE}},
         {"a key whose groups dissolve gets no more of them", groups_that_always_dissolve, 2,
             {GR_CANARY_NONE}},

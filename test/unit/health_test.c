@@ -247,7 +247,7 @@ static bool has_one_winner(int round)
     return winners == 1;
 }
 
-// claim-1, claim-8. Random slowness begins and ends. It never makes A overdue.
+// Random slowness begins and ends. It never makes A overdue.
 static void demotion_keeps_one_winner(void)
 {
     struct gr_random random;
@@ -267,9 +267,17 @@ static void demotion_keeps_one_winner(void)
     trio_check(demoted > 0 && !demotes_anybody(), "A was demoted, and has returned");
 }
 
+// claim-1, claim-8.
+static void claims_keep_one_winner(void)
+{
+    trio_skip_terms();
+    demotion_keeps_one_winner();
+}
+
 // claim-8, health-5. Nothing waits for the grants of A, so it must not coordinate.
 static void an_overdue_node_passes_its_commands_on(void)
 {
+    trio_skip_terms();
     load(1000, false);
     trio_expect(A, "APPEND k a", "1");
     trio_slow(A, (struct trio_slowness){.distance_ms = 160});
@@ -306,6 +314,7 @@ static void additions_succeed_without_a_relay(void)
 // route-11. C declines the claims of A and B, but is too slow for its commands to arrive.
 static void a_declined_command_insists(void)
 {
+    trio_skip_terms();
     trio_link(A, B, false);
     trio_begin(A, "APPEND k a");
     trio_delay(A, true);
@@ -352,19 +361,35 @@ static void a_claim_revokes_an_overdue_lock(void)
     expect_in_time(B, "APPEND k a", "1");
 }
 
-// route-10. The commands of one key queue at A before it is demoted.
-static void a_command_leaves_a_demoted_queue(void)
+// The commands of one key queue at A before it is demoted.
+static void queue_at_a_slow_node(const char *command)
 {
     trio_config(A)->cache_bytes_max = 0;
     trio_restart(A);
     trio_mend();
     trio_slow(A, (struct trio_slowness){.read_ms = 1900});
     for (int client = B; client < TRIO_CLIENTS; client += TRIO)
-        trio_begin(client, "APPEND k a");
+        trio_begin(client, command);
     for (int turn = 0; turn < 100; turn++, trio_pass(10))
         trio_expect(C, "SET other v", "OK");
     for (int client = B; client < TRIO_CLIENTS; client += TRIO)
         trio_check(trio_ask(client, "%s", "")[0] != '-', "the command succeeds");
+}
+
+// route-10.
+static void a_command_leaves_a_demoted_queue(void)
+{
+    queue_at_a_slow_node("INCR k");
+    trio_expect(B, "GET k", "3");
+    trio_skip_terms();
+    queue_at_a_slow_node("APPEND k a");
+    trio_expect(B, "GET k", "aaa");
+}
+
+// route-10. An agreed write keeps its key until the slow replica has it.
+static void a_conditional_command_leaves_a_demoted_queue(void)
+{
+    queue_at_a_slow_node("APPEND k a");
     trio_expect(B, "GET k", "aaa");
 }
 
@@ -473,7 +498,9 @@ int main(void)
         {"one pause demotes nobody", one_pause_demotes_nobody, 2, {0}},
         {"a busy cluster gives up no command", a_busy_cluster_gives_up_no_command, 2, {0}},
         {"a pause delays no later failover", a_pause_delays_no_later_failover, 2, {0}},
-        {"demotion keeps one winner", demotion_keeps_one_winner, 2, {GR_CANARY_UNCLAIMED}},
+        {"demotion keeps one winner", demotion_keeps_one_winner, 2, {0}},
+        {"demotion keeps one winner under claims", claims_keep_one_winner, 2,
+            {GR_CANARY_UNCLAIMED}},
         {"an overdue node passes its commands on", an_overdue_node_passes_its_commands_on, 2, {0}},
         {"a broken link keeps one winner", a_broken_link_keeps_one_winner, 2, {0}},
         {"additions succeed without a relay", additions_succeed_without_a_relay, 2, {0}},
@@ -481,6 +508,8 @@ int main(void)
         {"an overdue node loses its locks", an_overdue_node_loses_its_locks, 2, {0}},
         {"a claim revokes an overdue lock", a_claim_revokes_an_overdue_lock, 2, {0}},
         {"a command leaves a demoted queue", a_command_leaves_a_demoted_queue, 2, {0}},
+        {"a conditional command leaves a demoted queue",
+            a_conditional_command_leaves_a_demoted_queue, 2, {0}},
         {"a demoted rival may not decline", a_demoted_rival_may_not_decline, 2, {0}},
         {"a slow third owner keeps one winner", a_slow_third_owner_keeps_one_winner, 2, {0}},
         {"a longer route becomes distance", a_longer_route_becomes_distance, 2, {0}},

@@ -20,7 +20,7 @@ static void names_a_removed_member_again(void)
     trio_check(trio_reached(A, GR_PROBE_WRITE_FULL) == full, "the block is one write");
 }
 
-// exceptions-2. An unused token leaves a gap in A's clock. The share of C makes the DEL scan the key,
+// exceptions-2. An unused dot leaves a gap in A's clock. The share of C makes the DEL scan the key,
 // and one read of that scan has all its members.
 static void clears_few_pages_behind_a_gap(void)
 {
@@ -32,20 +32,20 @@ static void clears_few_pages_behind_a_gap(void)
     trio_expect(A, "ZADD z 1 a 2 b 3 c", "3");
     alone(C, "ZINCRBY z 1 a", "2");
     trio_mend();
-    trio_check(trio_ask(A, "GR.TICKET {z}other")[0] != '-', "a token is issued");
+    trio_leave_gap(A, "{z}other");
     trio_expect(A, "DEL z", "1");
     trio_check(trio_reached(A, GR_PROBE_CLEAR_SCANNED) == 1, "the key is scanned once");
     trio_everywhere("EXISTS z", "0");
 }
 
-// leftover-1. An unused token leaves a gap in A's clock, so the contexts stay. Only B has a paged key.
+// leftover-1. An unused dot leaves a gap in A's clock, so the contexts stay. Only B has a paged key.
 static void hashes_are_equal_behind_a_gap(void)
 {
     trio_config(B)->page_rows = 1;
     trio_config(B)->inline_bytes_max = 0;
     restart_all();
     trio_expect(A, "ZADD z 1 a 2 b 3 c", "3");
-    trio_check(trio_ask(A, "GR.TICKET {z}other")[0] != '-', "a token is issued");
+    trio_leave_gap(A, "{z}other");
     trio_mend();
     alone(B, "ZADD z 9 unseen", "1");
     trio_drop(GR_MSG_DELTA, true);
@@ -234,6 +234,7 @@ static void reads_a_field_beside_its_own_share(void)
     for (int node = A; node <= B; node++)
         trio_event(
             node, (struct gr_event){.type = GR_EVENT_SERVICE, .service = GR_SERVICE_DRAINING});
+    trio_set(GR_AGREED_CONDITIONAL, GR_CONDITIONAL_AVAILABLE); // for the DEL after a read
     trio_expect(C, "HINCRBY h d 10", "14");
     trio_expect(C, "MULTI", "OK");
     queue(C, "HGET h a");

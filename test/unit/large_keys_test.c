@@ -247,7 +247,7 @@ static void pops_with_one_write(void)
     push_one_batch();
     trio_expect(B, "LTRIM l 0 9", "OK");
     trio_expect(B, "LLEN l", "10");
-    trio_check(trio_reached(A, GR_PROBE_WRITE_IN_PIECES) == 2, "LTRIM is one write");
+    trio_check(gr_node_stats(trio_node(A)).strict_writes == 1, "LTRIM is one write");
 }
 
 // ---- transactions ----------------------------------------------------------------------------
@@ -535,9 +535,9 @@ static void moves_with_one_write(void)
     fill();
     trio_expect(A, "EXPIRE z 1000", "1");
     trio_expect(A, "SADD target a b c d e f", "6");
-    uint64_t puts = gr_node_stats(trio_node(A)).puts;
+    uint64_t writes = gr_node_stats(trio_node(A)).strict_writes;
     trio_expect(B, "RENAME z target", "OK");
-    trio_check(gr_node_stats(trio_node(A)).puts == puts + 2, "each key is written once");
+    trio_check(gr_node_stats(trio_node(A)).strict_writes == writes + 2, "each key is written once");
     trio_expect(C, "ZCARD target", "40");
     trio_check(atoi(trio_ask(C, "TTL target")) > 900, "the TTL has moved");
 }

@@ -115,7 +115,7 @@ static void hide_a_string_of_an_old_key(void)
     trio_check(stored.count == 1, "the string is still stored");
 }
 
-// update-3. The increment has a token, so an owner executes it and not the key's coordinator.
+// The transaction of a token clears the key.
 static void counts_in_an_expired_old_key(void)
 {
     fill();
@@ -128,7 +128,7 @@ static void counts_in_an_expired_old_key(void)
     trio_everywhere("GET z", "5");
 }
 
-// update-3. Only C has the longer TTL. The coordinator A reads it, and the receiving node B cannot.
+// Only C has the longer TTL. The coordinator A reads it, and the receiving node B cannot.
 static void counts_in_a_key_with_two_ttls(void)
 {
     fill();

@@ -4,7 +4,7 @@
 
 #include "test/unit/large_keys.h"
 
-enum { ANSWERS = 60, FEW_MEMBERS = 12, ACTIVITY_MS = 400 };
+enum { ANSWERS = 60, FEW_MEMBERS = 12, ACTIVITY_MS = 400, PREFERRED_MS = 11'000 };
 
 // peer-3. Answers from peers allow that node to repeat a request.
 static void earn_hedges(int node)
@@ -43,7 +43,12 @@ static void repeats_the_read_of_a_coordinator(void)
     trio_expect(A, "RPUSH l a b c d e f", "6");
     trio_cut(A);
     trio_expect(B, "RPUSH l g", "7");
+    trio_drop(GR_MSG_BEGIN, true);
     trio_heal();
+    for (int i = 0; i < 2; i++) { // A learns that it has lost the term, and then takes it back.
+        trio_pass(PREFERRED_MS);
+        trio_expect(A, "GETDEL {l}other", "nil");
+    }
     trio_cut(C);
     trio_watch(lose_answers_under_a_lock);
     trio_begin(A, "RPOP l");
@@ -123,16 +128,6 @@ static void repeats_it_without_hedges(void)
     lose_a_read_under_a_lock(false);
 }
 
-// put-11.
-static void asks_another_owner_for_a_token(void)
-{
-    trio_drop(GR_MSG_DRAW, true);
-    const char *token = trio_ask(B, "GR.TICKET k");
-    trio_drop(GR_MSG_DRAW, false);
-    trio_check(strcmp(trio_ask(C, "GR.INCR k BY 5 ID %s", token), "5") == 0, "the token is valid");
-    trio_everywhere("GET k", "5");
-}
-
 // pieces-3.
 static void restarts_a_cut_commit(void)
 {
@@ -174,8 +169,6 @@ int main(void)
         {"so does the coordinator of a block", repeats_the_read_of_a_block, 2, {0}},
         {"a lost read under a lock is repeated", repeats_a_read_under_a_lock, 2, {0}},
         {"its first repetition needs no hedge", repeats_it_without_hedges, 2, {0}},
-        {"a lost request for a token goes to another owner", asks_another_owner_for_a_token, 2,
-            {0}},
         {"the lock of a lost grant is released", releases_the_lock_of_a_lost_grant, 2, {0}},
         {"a commit without its last pieces restarts", restarts_a_cut_commit, 2, {0}},
     };

@@ -512,6 +512,130 @@ static int nothing_is_left(void **state)
     return gr_test_blocks() == 0 ? 0 : -1;
 }
 
+// ---- pauses (time-2) ---------------------------------------------------------------------------
+
+// The answer of a member whose clocks are `lead_ms` ahead, and whose wall clock is wrong by `wrong_ms`.
+static void tell_time(struct desk *desk, uint16_t from, int64_t lead_ms, int64_t wrong_ms)
+{
+    struct gr_wall wall = {CLOCK_MS + desk->ms + lead_ms + wrong_ms};
+    hear(desk, from,
+        &(struct gr_talk){.type = GR_TALK_TIME,
+            .id = (uint64_t)desk->ms * 1000000,
+            .told = {10u + from, wall, wall, desk->ms + lead_ms, true, true}});
+}
+
+static void begin_with_time(struct desk *desk, uint16_t others)
+{
+    begin(desk, others);
+    desk->members.time.knows = true;
+    desk->members.time.machines = others + 1;
+    for (uint16_t m = 1; m <= others; m++)
+        tell_time(desk, m, 0, 0);
+    desk->ms = 100;
+}
+
+// True: the message has begun a doubt.
+static bool receive(struct desk *desk, uint16_t from, int64_t lead_ms)
+{
+    struct gr_wall sent = {CLOCK_MS + desk->ms + lead_ms};
+    struct gr_instant now = {desk->ms * 1000000};
+    desk->count = 0;
+    return gr_doubt_is_news(&desk->members.doubt, from, sent, now) &&
+           gr_members_examine_time(&desk->members, from, sent, now);
+}
+
+static int64_t correction_ms(const struct desk *desk)
+{
+    return gr_time_at(&desk->members.time, (struct gr_instant){0}).ms - CLOCK_MS;
+}
+
+static void await_doubt(struct desk *desk)
+{
+    while (desk->members.doubt.is_open)
+        tick(desk);
+}
+
+static void test_pause(void **state)
+{
+    (void)state;
+    static struct desk desk;
+    const struct gr_doubt *doubt = &desk.members.doubt;
+    begin_with_time(&desk, 2);
+    assert_false(receive(&desk, 1, 250));
+    for (int64_t lead_ms = 4000; lead_ms <= 8000; lead_ms += 4000) {
+        assert_true(receive(&desk, 1, lead_ms));
+        assert_true(desk.count == 2 && desk.sent[0].type == GR_TALK_PING);
+        tell_time(&desk, 1, lead_ms, 0);
+        assert_true(doubt->is_open);
+        tell_time(&desk, 2, lead_ms, 0);
+        assert_false(doubt->is_open);
+        assert_int_equal(correction_ms(&desk), lead_ms);
+        assert_int_equal(doubt->trusted_from.ms, CLOCK_MS + desk.ms + lead_ms);
+        assert_false(receive(&desk, 2, lead_ms));
+    }
+    gr_members_deinit(&desk.members);
+}
+
+// The votes of the silent members would otherwise keep the old time. Gossip alone reveals the pause here.
+static void test_pause_with_silent_members(void **state)
+{
+    (void)state;
+    static struct desk desk;
+    for (uint16_t others = 1; others <= 4; others++) {
+        begin_with_time(&desk, others);
+        tell_time(&desk, 1, 4000, 0);
+        assert_int_equal(desk.count, others); // It asks them all.
+        for (uint16_t m = 1; m <= (others + 1) / 2; m++)
+            tell_time(&desk, m, 4000, 0);
+        await_doubt(&desk);
+        assert_in_range(desk.ms, 100, 1100);
+        assert_int_equal(correction_ms(&desk), 4000);
+        tell_time(&desk, others, 4000, 0);
+        assert_false(desk.members.doubt.is_open);
+        assert_int_equal(correction_ms(&desk), 4000);
+        gr_members_deinit(&desk.members);
+    }
+}
+
+// The peers have closed their links during the pause, so the first doubt gets no answer.
+static void test_pause_with_lost_links(void **state)
+{
+    (void)state;
+    static struct desk desk;
+    begin_with_time(&desk, 2);
+    assert_true(receive(&desk, 1, 4000));
+    await_doubt(&desk);
+    assert_false(receive(&desk, 1, 4000));
+    gr_doubt_on_link(&desk.members.doubt, 1);
+    assert_true(receive(&desk, 1, 4000));
+    await_doubt(&desk);
+    tell_time(&desk, 1, 4000, 0); // One answer suffices, however late it comes for that doubt.
+    await_doubt(&desk);
+    assert_int_equal(correction_ms(&desk), 4000);
+    gr_members_deinit(&desk.members);
+}
+
+// A peer with a wrong time causes one doubt and no correction, even if no other member answers.
+static void test_false_doubt(void **state)
+{
+    (void)state;
+    static struct desk desk;
+    begin_with_time(&desk, 2);
+    assert_true(receive(&desk, 1, 30000));
+    tell_time(&desk, 1, 0, 30000);
+    await_doubt(&desk);
+    assert_true(correction_ms(&desk) == 0 && desk.members.doubt.trusted_from.ms == 0);
+    for (; desk.ms < 60000; tick(&desk))
+        assert_false(receive(&desk, 1, 30000));
+    // Once its time is right again, it can reveal a pause. One agreeing member is a majority with this node.
+    for (; desk.ms < 90000; tick(&desk))
+        assert_false(receive(&desk, 1, 0));
+    assert_true(receive(&desk, 1, 4000));
+    tell_time(&desk, 2, 0, 0);
+    assert_false(desk.members.doubt.is_open);
+    gr_members_deinit(&desk.members);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -529,6 +653,10 @@ int main(void)
         cmocka_unit_test(test_time_of_who_knows),
         cmocka_unit_test(test_who_is_sure_is_right),
         cmocka_unit_test(test_time_over_slow_ways),
+        cmocka_unit_test(test_pause),
+        cmocka_unit_test(test_pause_with_silent_members),
+        cmocka_unit_test(test_pause_with_lost_links),
+        cmocka_unit_test(test_false_doubt),
     };
     return cmocka_run_group_tests_name("members", tests, NULL, nothing_is_left);
 }

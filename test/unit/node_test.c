@@ -236,6 +236,8 @@ static struct gr_command some_command(struct world *world, struct gr_key key)
             .value = gr_bytes_text("routed"),
             .r = (uint8_t)(1 + below(world, 3)),
             .w = (uint8_t)(1 + below(world, 3))}};
+    if (gr_node_config(world->node)->spoken >= GR_SPOKEN_TERMS) // No peer votes, so most fall back.
+        command.mode = chance(world, 800) ? GR_MODE_FALLBACK : GR_MODE_AGREED;
     if (command.kind != GR_COMMAND_RUN) {
         command.transaction = command.age = 1 + below(world, 3);
         command.has_lock = chance(world, 200);
@@ -307,7 +309,9 @@ static void peer_asks(struct world *world)
     else if (m.type == GR_MSG_COUNT)
         m.count = (struct gr_msg_count){list, GR_COUNT(list)};
     else if (m.type == GR_MSG_MATCH)
-        m.match = (struct gr_msg_match){world->key, fingerprints, 1 + below(world, KEYS)};
+        m.match = (struct gr_msg_match){.key_list = world->key,
+            .fingerprint_list = fingerprints,
+            .key_count = 1 + below(world, KEYS)};
     say(world, (uint16_t)(1 + below(world, MEMBERS - 1)), &m);
 }
 

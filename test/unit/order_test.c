@@ -75,7 +75,7 @@ static int64_t time_us_of(const char *reply)
     return seconds * 1000000 + strtoll(end, NULL, 10);
 }
 
-// redis_time-1, transaction-10. B has returned a value from a clock that is half a second ahead.
+// redis_time-1, transaction-9. B has returned a value from a clock that is half a second ahead.
 static void time_rises_on_one_key(void)
 {
     struct gr_request earlier = {.op = GR_OP_ABORT,
@@ -129,7 +129,7 @@ static void deleted_key_needs_no_read_quorum(void)
     expect_block(A, "DEL d\nZADD d CH XX 1 m", "-NOTDONE");
 }
 
-// transaction-11.
+// transaction-10.
 static void missing_read_quorum_is_reported_at_once(void)
 {
     trio_anew_with(2);

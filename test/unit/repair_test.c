@@ -147,6 +147,7 @@ static int open_world(void **state)
     config.seed = 1;
     config.ring = &world.ring;
     config.lag_interval.ns = 0; // nobody answers polls here
+    config.skips_terms = true;  // or ballots
     world.node = gr_node_new(&config);
     return 0;
 }

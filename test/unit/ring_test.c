@@ -39,6 +39,23 @@ static void test_slots(void **state)
     assert_int_not_equal(key_of("a", "bc").hash, key_of("ab", "c").hash);
 }
 
+static void test_key_in_slot(void **state)
+{
+    (void)state;
+    static const char *const prefixes[] = {"", "a", "a prefix of more than eight bytes"};
+    for (size_t i = 0; i < sizeof prefixes / sizeof *prefixes; i++) {
+        struct gr_arena arena = {0};
+        struct gr_bytes prefix = gr_bytes_text(prefixes[i]);
+        for (uint16_t slot = 0; slot < GR_SLOTS; slot++) {
+            struct gr_key key = gr_key_in_slot(&arena, gr_bytes_text("b"), prefix, slot);
+            assert_int_equal(gr_key_slot(key.key), slot);
+            assert_int_equal(key.key.size, prefix.size + 2);
+            assert_true(gr_bytes_equal(gr_bytes(key.key.data, prefix.size), prefix));
+        }
+        gr_arena_deinit(&arena);
+    }
+}
+
 // Only the first {tag} counts, and only if it is not empty.
 static void test_tags(void **state)
 {
@@ -326,6 +343,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_slots),
+        cmocka_unit_test(test_key_in_slot),
         cmocka_unit_test(test_tags),
         cmocka_unit_test(test_keys),
         cmocka_unit_test(test_cursor),

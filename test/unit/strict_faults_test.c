@@ -218,7 +218,7 @@ static bool note_insisting(int from, int to, const struct gr_message *message, s
     return false;
 }
 
-// strict_search-4. B's command waits for a lock at its last choice C, while A takes over.
+// search-4. B's command waits for a lock at its last choice C, while A takes over.
 static void forgets_the_wait_for_a_key(void)
 {
     enum { BEFORE_PREFERRED_MS = 9000, WAIT_MS = 1100 };
@@ -303,7 +303,7 @@ static void survives_a_cut_link(void)
     trio_check(epochs(A) + epochs(B) == before, "only the node that reaches both takes over");
 }
 
-// strict_search-3. B coordinates. As a sender it avoids C, and its first choice is A.
+// search-3. B coordinates. As a sender it avoids C, and its first choice is A.
 static void keeps_a_usable_coordinator(void)
 {
     begin();
@@ -445,9 +445,17 @@ static void waits_for_slow_replicas(void)
 // restart-2.
 static void founds_with_all_members(void)
 {
+    trio_skip_terms(); // The partitions would otherwise have their states already.
     trio_anew_with(2);
+    for (int node = A; node < TRIO; node++) {
+        trio_config(node)->skips_terms = false;
+        trio_config(node)->spoken = GR_SPOKEN_OLDEST;
+        trio_restart(node);
+    }
     trio_cut(C);
-    trio_pattern("*", GR_PATTERN_CLOSED, 0, "AB");
+    for (int node = A; node < TRIO; node++)
+        trio_event(node, (struct gr_event){.type = GR_EVENT_SPOKEN, .spoken = GR_SPOKEN_TERMS});
+    trio_expect(A, "SET k 1 NX", "-TRYAGAIN");
     trio_pass(PREFERRED_MS);
     trio_check(gr_node_transfers(trio_node(A)).voting > 0, "no partition has a state");
     trio_mend();
@@ -504,7 +512,7 @@ static void overtakes_old_promises(void)
     trio_check(gr_node_is_refusing(trio_node(A), partition_of("k")), "the loss is noticed");
 }
 
-// strict_task-2. The merge of a TTL update and a delete has only the TTL.
+// execute-8. The merge of a TTL update and a delete has only the TTL.
 static void purges_a_lone_ttl(void)
 {
     enum { EXPIRY_MS = 1800000 };

@@ -27,7 +27,7 @@ static void serves_all_types(void)
         {"ZADD z NX INCR 1 a", "nil"}, {"ZRANGE z 0 -1 WITHSCORES", "[b 2 a 6]"},
         {"RPUSH l a b c", "3"}, {"LPOP l", "a"}, {"LRANGE l 0 -1", "[b c]"}, {"RENAME l m", "OK"},
         {"TYPE m", "list"}, {"EXISTS l m", "1"}, {"MSET a 1 b 2", "OK"}, {"MGET a b", "[1 2]"},
-        {"COPY a c", "1"}, {"DEL a b c d", "3"}, {"GR.TICKET n", "-ERR"}};
+        {"COPY a c", "1"}, {"DEL a b c d", "3"}};
     trio_strict("*");
     expect_all(steps, GR_COUNT(steps));
     trio_check(trio_stored(B, "n").count == 1, "a counter has no shares");
@@ -55,9 +55,9 @@ static void leaves_other_keys_ordinary(void)
 {
     trio_strict("lock:*");
     uint64_t ballots = trio_sent(GR_MSG_BALLOT);
-    trio_expect(B, "SET session 1 NX", "OK");
+    trio_expect(B, "SET session 1", "OK");
     trio_everywhere("GET session", "1");
-    trio_check(trio_sent(GR_MSG_BALLOT) == ballots, "ordinary keys need no ballot");
+    trio_check(trio_sent(GR_MSG_BALLOT) == ballots, "plain commands on them need no ballot");
     trio_expect(B, "SET lock:a 1 NX", "OK");
     trio_pass(QUIET_MS);
     ballots = trio_sent(GR_MSG_BALLOT);
@@ -144,7 +144,7 @@ static void proposes_a_block_at_once(void)
     trio_everywhere("GET {t}a", "2");
 }
 
-// strict_task-2.
+// execute-8.
 static void deletes_what_has_expired(void)
 {
     trio_strict("*");
@@ -173,29 +173,33 @@ static void expires_in_the_background(void)
     trio_nothing_is_left("k");
 }
 
-static bool has_strict_floor;
+static uint64_t settled_before[GR_PARTITIONS_MAX];
+static bool has_late_floor;
 
 static bool note_floors(int from, int to, const struct gr_message *message, size_t bytes)
 {
     (void)from, (void)to, (void)bytes;
     for (uint32_t i = 0; i < message->floors.count; i++)
-        has_strict_floor |= gr_clock_row(&message->floors.floor[i].below, GR_STRICT_ACTOR) != NULL;
+        has_late_floor |= gr_clock_base(&message->floors.floor[i].below, GR_STRICT_ACTOR) >
+                          settled_before[message->floors.floor[i].partition];
     return false;
 }
 
-// strict_flush-1, flush-5.
+// strict_flush-1, strict_flush-2, flush-5.
 static void flushes_by_commands(void)
 {
     trio_expect(A, "SET lock:old 1", "OK");
     trio_strict("lock:*");
     trio_expect(A, "MSET lock:new 1 session 1", "OK");
     trio_check(trio_ask(A, "SET lock:ttl v PX %d", TTL_MS)[0] == 'O', "the key is set");
-    has_strict_floor = false;
+    for (uint32_t p = 0; p < gr_node_config(trio_node(A))->ring->partitions; p++)
+        settled_before[p] = gr_clock_base(gr_node_clock(trio_node(A), p), GR_STRICT_ACTOR);
+    has_late_floor = false;
     trio_watch(note_floors);
     trio_skew(B, SKEW_MS);
     trio_expect(B, "FLUSHALL", "OK");
     trio_everywhere("MGET lock:old lock:new lock:ttl session", "[nil nil nil nil]");
-    trio_check(!has_strict_floor, "no watermark has a strict dot");
+    trio_check(!has_late_floor, "no watermark has a dot that was agreed during the flush");
 }
 
 // closing-1, closing-3, strict_flush-3, flush-5.
@@ -281,7 +285,7 @@ static void needs_the_horizon(void)
     trio_expect(A, "GET k", "-TRYAGAIN");
 }
 
-// strict_reply-2.
+// execute_reply-2.
 static void respects_the_disk_reserve(void)
 {
     trio_strict("*");
@@ -299,16 +303,24 @@ static void respects_the_disk_reserve(void)
     trio_everywhere("SET a 4", "OK");
 }
 
+// commit_parts-3.
 static void limits_a_write(void)
 {
     static uint8_t value[2 * GR_STRICT_COMMIT_BYTES_MAX];
-    struct gr_bytes word[] = {
+    struct gr_bytes half = gr_bytes(value, GR_STRICT_COMMIT_BYTES_MAX);
+    struct gr_bytes two[] = {
+        gr_bytes_text("MSET"), gr_bytes_text("{k}a"), half, gr_bytes_text("{k}b"), half};
+    struct gr_bytes one[] = {
         gr_bytes_text("SET"), gr_bytes_text("k"), gr_bytes(value, sizeof value)};
     trio_strict("*");
-    trio_check(strstr((const char *)trio_ask_raw(B, word, 3).data, "2 MiB") != NULL,
+    trio_expect(B, "MULTI", "OK");
+    (void)trio_ask_raw(B, two, GR_COUNT(two));
+    trio_check(
+        strstr((const char *)trio_ask_raw(B, (struct gr_bytes[]){gr_bytes_text("EXEC")}, 1).data,
+            "2 MiB") != NULL,
         "the error names the limit");
-    word[2].size = GR_STRICT_COMMIT_BYTES_MAX;
-    trio_check(trio_ask_raw(B, word, 3).data[0] == '+', "a value of 2 MiB fits");
+    trio_expect(B, "EXISTS {k}a {k}b", "0");
+    trio_check(trio_ask_raw(B, one, GR_COUNT(one)).data[0] == '+', "one value may have value_max");
 }
 
 // Removed members have no value, but their names are part of the write.
@@ -350,7 +362,7 @@ static bool succeeds_unconfirmed(const char *second)
     return succeeds;
 }
 
-// strict_commit-6.
+// commit_parts-4.
 static void confirms_a_guard(void)
 {
     trio_check(!succeeds_unconfirmed("SET {b}result new"), "the block fails");
@@ -479,7 +491,7 @@ int main(void)
         {"owners receive all watermarks first", collects_watermarks, 2, {0}},
         {"a coordinator needs the horizon", needs_the_horizon, 2, {0}},
         {"full disks refuse only new data", respects_the_disk_reserve, 2, {GR_CANARY_NONE}},
-        {"a write is limited to 2 MiB", limits_a_write, 2, {GR_CANARY_NONE}},
+        {"a write of several keys is limited to 2 MiB", limits_a_write, 2, {GR_CANARY_NONE}},
         {"a removal has that limit too", limits_a_removal, 2, {0}},
         {"a guard is confirmed before the write", confirms_a_guard, 2, {0}},
         {"a read of two partitions is confirmed", confirms_a_read_of_two_partitions, 2, {0}},

@@ -26,6 +26,12 @@ static void one_winner(void)
     trio_check(winners == 1, "one client wins");
 }
 
+static void one_winner_under_claims(void)
+{
+    trio_skip_terms();
+    one_winner();
+}
+
 static void watch(void)
 {
     trio_expect(A, "SET k 0", "OK");
@@ -90,6 +96,7 @@ static void moves(void)
 // commit-7.
 static void large_commit_yields(void)
 {
+    trio_anew_with_partitions(256, TRIO); // The keys of one partition are sent together.
     trio_begin(B, stub_eval("INCR", 200));
     trio_pass(1);
     trio_reconnect(B);
@@ -166,7 +173,6 @@ static void repeated_removal_keeps_the_ttl(void)
     trio_check(trio_ask(B, "TTL n")[0] != '-', "the surviving increment expires");
 }
 
-// lock-6. A has issued the token, and has the lock.
 static void increment_behind_a_lock(void)
 {
     const char *token = trio_ask(A, "GR.TICKET k");
@@ -203,7 +209,8 @@ static void survives_a_change_of_w(void)
 int main(void)
 {
     static const struct trio_story stories[] = {
-        {"concurrent SETNX has one winner", one_winner, 2,
+        {"concurrent SETNX has one winner", one_winner, 2, {GR_CANARY_OWN_REPLICA_IGNORED}},
+        {"concurrent SETNX has one winner under claims", one_winner_under_claims, 2,
             {GR_CANARY_ANY_COORDINATOR, GR_CANARY_OWN_REPLICA_IGNORED}},
         {"an increment behind a lock on another node is refused", increment_behind_a_lock, 2, {0}},
         {"only one of two watched blocks commits", watch, 2, {GR_CANARY_ANY_COORDINATOR}},

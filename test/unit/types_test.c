@@ -78,10 +78,11 @@ static void two_types(void)
     trio_everywhere("SMEMBERS k", "[m n]");
 }
 
-// A ticket leaves a gap before all dots: so what removes the hidden type has no context of the key.
+// An unused dot leaves a gap before all dots: so what removes the hidden type has no context of the key.
 static void two_types_behind_a_gap(void)
 {
-    trio_ask(A, "GR.TICKET k");
+    trio_skip_terms();
+    trio_leave_gap(A, "k");
     trio_link(A, B, false); // otherwise one coordinator orders the two commands
     trio_event(C, (struct gr_event){.type = GR_EVENT_SERVICE, .service = GR_SERVICE_STARTING});
     trio_begin(A, "ZINCRBY k 1 m");
@@ -114,6 +115,13 @@ static void one_is_behind(void)
     trio_mend();
     trio_everywhere("HGETALL cart", "[eggs 6 milk 2]");
     trio_everywhere("SMEMBERS t", "[b]");
+}
+
+// A then coordinates as soon as it returns.
+static void one_is_behind_under_claims(void)
+{
+    trio_skip_terms();
+    one_is_behind();
 }
 
 // Without the record cache, reads are not batched, and replicas show parts (get-4).
@@ -171,50 +179,13 @@ static void moved_and_deleted(void)
     trio_everywhere("GET k", "2");
 }
 
-static void tickets(void)
-{
-    char first[200], second[200];
-    snprintf(first, sizeof first, "GR.INCR k BY 5 ID %s", trio_ask(B, "GR.TICKET k"));
-    snprintf(second, sizeof second, "GR.INCR k ID %s", trio_ask(A, "GR.TICKET k"));
-    trio_everywhere(first, "5");
-    trio_cut(A);
-    trio_expect(B, first, "5");
-    trio_expect(B, second, "-INCOMPLETE");
-    trio_expect(A, second, "6");
-    trio_mend();
-    trio_restart(A);
-    trio_everywhere(second, "6");
-    trio_horizon();
-    trio_everywhere(second, "-ERR");
-    trio_everywhere("GET k", "6");
-    snprintf(first, sizeof first, "GR.INCR other ID %s", trio_ask(B, "GR.TICKET k"));
-    trio_expect(A, first, "-ERR");
-    snprintf(first, sizeof first, "GR.INCR n ID %s", trio_ask(B, "GR.PUT n '' 1"));
-    trio_expect(A, first, "-ERR");
-}
-
-// Whichever owner has issued the token, the others do not turn its refusal into INCOMPLETE.
-static void ticket_for_a_hash(void)
-{
-    char command[200];
-    trio_expect(A, "HSET k f 1", "1");
-    for (int away = A; away <= C; away++) {
-        trio_cut(away);
-        snprintf(
-            command, sizeof command, "GR.INCR k ID %s", trio_ask((away + 1) % 3, "GR.TICKET k"));
-        trio_mend();
-        trio_everywhere(command, "-WRONGTYPE");
-    }
-}
-
-// count-2. B and C have a hash in rows. A, which counts, also has a set, so the part that B has read does
-// not tell the type.
-static void counts_after_a_second_read(void)
+// Under `w local`, an increment is a command like any other. A has missed the hash, and has a set.
+static void counts_under_w_local(void)
 {
     trio_cut(A);
     trio_expect(A, "SADD k m", "1");
     for (int node = B; node < TRIO; node++) {
-        trio_config(node)->w = GR_QUORUM_LOCAL;
+        trio_config(node)->r = trio_config(node)->w = GR_QUORUM_LOCAL;
         trio_config(node)->exchange_interval.ns = 0;
         trio_restart(node);
     }
@@ -222,7 +193,7 @@ static void counts_after_a_second_read(void)
     trio_expect(B, "HSET k f 1 g 2", "2");
     trio_heal();
     trio_expect(B, "HINCRBY k f 5", "6");
-    trio_check(trio_reached(B, GR_PROBE_COUNT_READ) == 1, "the key is read once more");
+    trio_check(trio_sent(GR_MSG_DRAW) == 0, "no owner is asked for a dot");
 }
 
 static void contexts(void)
@@ -244,17 +215,15 @@ int main(void)
         {"a write resolves a type conflict", two_types, 1, {GR_CANARY_HIDDEN_STAY}},
         {"a write resolves a type conflict despite a clock gap", two_types_behind_a_gap, 2,
             {GR_CANARY_NONE}},
-        {"a node that is behind sees acknowledged writes", one_is_behind, 2,
+        {"a node that is behind sees acknowledged writes", one_is_behind, 2, {0}},
+        {"a coordinator that is behind sees acknowledged writes", one_is_behind_under_claims, 2,
             {GR_CANARY_COMMAND_UNREAD}},
         {"a node that is behind sees acknowledged writes without a cache",
             one_is_behind_without_a_cache, 2, {0}},
         {"a later share does not hide a missed write from repair", share_without_its_write, 2, {0}},
         {"the shares of earlier incarnations are consolidated", restarts, 2, {0}},
         {"DEL resets a share that is being consolidated", moved_and_deleted, 1, {0}},
-        {"an idempotency token counts once", tickets, 1,
-            {GR_CANARY_TICKET_AGAIN, GR_CANARY_TICKET_ANYWHERE}},
-        {"an increment of a hash with a token gets WRONGTYPE", ticket_for_a_hash, 1, {0}},
-        {"an increment under w local reads again", counts_after_a_second_read, 1, {GR_CANARY_NONE}},
+        {"an increment under w local is a command", counts_under_w_local, 1, {GR_CANARY_NONE}},
         {"a hash has no context and refuses GR.PUT", contexts, 2, {GR_CANARY_NONE}},
     };
     return trio_tell(stories, GR_COUNT(stories));

@@ -18,9 +18,9 @@ struct restore {
     struct gr_checkpoint checkpoint;
     struct gr_settings settings;
     struct gr_bucket_restore buckets;
-    uint64_t id;                 // of the backup
-    uint64_t keys, resumed;      // keys that were read; that an earlier run has handled
-    uint64_t expired, too_large; // while checking
+    uint64_t id;            // of the backup
+    uint64_t keys, resumed; // keys that were read; that an earlier run has handled
+    uint64_t expired;       // while checking
 };
 
 static int check_entry(void *host, const struct gr_backup_entry *stored)
@@ -32,15 +32,9 @@ static int check_entry(void *host, const struct gr_backup_entry *stored)
     const char *why = is_expired ? NULL : gr_target_refuses(&restore->target, &entry);
     restore->keys += !entry.continues;
     restore->expired += !entry.continues && is_expired;
-    // No setting raises the limit of strict keys. The loader refuses only that key.
-    bool is_too_large = why == gr_err_info(GR_ERR_LIMIT_STRICT)->text;
-    if (is_too_large && restore->options->dry_run) {
-        restore->too_large += !entry.continues;
-        gr_report(0, "cannot restore %s: %s", gr_report_key(entry.bucket, entry.key), why);
-    }
     if (why == NULL && !is_expired && restore->options->dry_run)
         return gr_loader_add(&restore->loader, &entry, false);
-    if (why == NULL || is_too_large)
+    if (why == NULL)
         return GR_EXIT_OK;
     return gr_report(GR_EXIT_ERROR,
         "cannot restore %s: %s\n  Nothing was written. Raise the limit with `gramme cluster set`, or add --settings.",
@@ -127,7 +121,7 @@ static int apply(struct restore *restore)
         gr_bucket_restore_patterns(&restore->buckets);
         gr_settings_apply(&restore->settings, refused);
     }
-    *refused += restore->buckets.refused + restore->too_large;
+    *refused += restore->buckets.refused;
     if (code == GR_EXIT_OK && restore->options->users)
         return gr_users_restore(&restore->target, archive, refused);
     if (code == GR_EXIT_OK && gr_backup_note(archive, "user").data != NULL)
@@ -147,8 +141,7 @@ static int run(struct restore *restore)
     code = apply(restore);
     const struct gr_total totals[] = {{"restored", done->written}, {"present", done->present},
         {"expired", done->expired}, {"refused", done->refused}, {"different", done->different}};
-    const struct gr_total checked[] = {
-        {"loadable", restore->keys - restore->expired - restore->too_large},
+    const struct gr_total checked[] = {{"loadable", restore->keys - restore->expired},
         {"expired", restore->expired}, {"refused", done->refused}, {"different", done->different}};
     size_t unknown = !restore->loader.compares;
     if (!options->dry_run)

@@ -178,8 +178,6 @@ const char *gr_target_refuses(const struct gr_target *target, const struct gr_ba
             largest, entry->type == GR_TYPE_STRING
                          ? gr_value_size(entry->sibling[i].value, entry->sibling[i].has_metadata)
                          : entry->item[i].value.size);
-    if (largest > GR_STRICT_COMMIT_BYTES_MAX && gr_target_is_strict(target, entry))
-        return gr_err_info(GR_ERR_LIMIT_STRICT)->text;
     return (int64_t)largest > target->value_max ? "a value exceeds the cluster setting `value_max`"
                                                 : NULL;
 }

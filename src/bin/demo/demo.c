@@ -116,8 +116,8 @@ static void step(struct gr_demo *demo, int64_t deadline_ms, bool wants_links)
     gr_demo_control_answer(demo);
 }
 
-// Starts every node and waits until each serves and sees all others. False, having complained, when
-// one does not.
+// Starts every node and waits until each serves and sees all others, and until all partitions have
+// their voters. False, having complained, when a node does not serve.
 static bool start_all(struct gr_demo *demo)
 {
     for (int i = 0; i < demo->count; i++) {
@@ -134,6 +134,15 @@ static bool start_all(struct gr_demo *demo)
             (void)gr_complain(GR_EXIT_ERROR, "the cluster is not ready after %d s: %s",
                 GR_DEMO_START_MS_MAX / 1000, why);
             return false;
+        }
+        step(demo, deadline_ms, true);
+    }
+    while (!demo->ending && gr_demo_node_awaits_voters(demo)) {
+        if (gr_demo_node_running(demo) < gr_demo_node_members(demo))
+            return false;
+        if (gr_demo_now_ms() >= deadline_ms) {
+            gr_demo_say("Some partitions have no voters yet, and may refuse conditional commands.");
+            break;
         }
         step(demo, deadline_ms, true);
     }

@@ -98,6 +98,8 @@ void gr_demo_node_log(const struct gr_demo *demo, int i);
 bool gr_demo_node_cut(const struct gr_demo *demo, int i);
 // Whether every running node is up and sees exactly the peers that it should. Asks the nodes.
 bool gr_demo_node_settled(const struct gr_demo *demo);
+// Some partitions are about to get their voters, and may delay conditional commands. Asks the nodes.
+bool gr_demo_node_awaits_voters(const struct gr_demo *demo);
 // No node that answers still reports that node as up.
 bool gr_demo_node_is_noticed(const struct gr_demo *demo, int ended);
 // "n1 sees n2 down", for whoever waited in vain.

@@ -330,6 +330,27 @@ bool gr_demo_node_settled(const struct gr_demo *demo)
     return true;
 }
 
+bool gr_demo_node_awaits_voters(const struct gr_demo *demo)
+{
+    bool awaits = false, is_blocked = false;
+    for (int i = 0; i < demo->count; i++) {
+        if (demo->node[i].pid == 0)
+            continue;
+        struct gramme *client = gr_ask_open_at(&demo->asks, demo->member[i].resp);
+        const struct gramme_reply *reply = NULL;
+        if (gr_ask(client, &reply, "INFO", NULL) == GRAMME_OK) {
+            struct gr_bytes info = gr_ask_bytes(reply->text);
+            awaits |= gr_info_number(info, "gramme_transfers_voting") > 0;
+            // These can take long or need the operator, who must get a running demo first.
+            is_blocked |= gr_info_number(info, "gramme_strict_refusing") > 0 ||
+                          gr_info_number(info, "gramme_transfers_incoming") > 0 ||
+                          !gr_bytes_equal(gr_info_field(info, "gramme_store"), gr_bytes_text("ok"));
+        }
+        gramme_close(client);
+    }
+    return awaits && !is_blocked;
+}
+
 bool gr_demo_node_is_noticed(const struct gr_demo *demo, int ended)
 {
     for (int i = 0; i < demo->count; i++) {

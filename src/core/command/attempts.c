@@ -43,7 +43,7 @@ bool gr_transaction_is_open(struct gr_node *node, uint64_t id)
 
 void gr_transaction_restart_alone(struct gr_node *node, struct gr_transaction *tx)
 {
-    gr_assert(!tx->wrote && !tx->tag.is_alone); // transaction-9
+    gr_assert(!tx->wrote && !tx->tag.is_alone); // group-4
     gr_probe(&node->probes, GR_PROBE_RESTART_ALONE);
     if (tx->failure.err == GR_OK)
         tx->failure =

@@ -1,4 +1,5 @@
 // Hands the coordination of a key from one node to another, so that their commands never overlap (§4.5).
+// Only protocol 8 needs this file. From the switchover on, terms replace claims.
 //
 // Nodes learn of a stop, a start or a ring change at different times. Until all have, commands for one key
 // arrive at two nodes. A coordinator therefore first claims the key from its rivals, the other nodes that
@@ -17,10 +18,11 @@
 //       wait to reply after it. If it has not written yet, it then goes to another coordinator, because its read is outdated.
 //   claim-6  The claim of a partition ends when a rival that was unreachable may have returned.
 //   claim-7  A grant says how long the rival has been idle in the partition. That is at most the age of the
-//       link, because the rival may have restarted. No clocks are compared.
+//       link, because the rival may have restarted. No clocks are compared. Only 0.5.0 uses that time.
 //   claim-8  A rival that can coordinate the key declines a claim if the claimant avoids a third rival that it finds
 //       healthy. Two nodes without a good link between them thus leave the key to one that reaches both. The route
-//       then tries another coordinator (route-11).
+//       then tries another coordinator. For a while, both choose that rival first. If all voters have refused, they are
+//       tried again with claims that no rival may decline.
 //   claim-9  It also declines the claim of a node that it has demoted, unless that node reaches a voter that it does
 //       not reach itself. A demoted rival may not decline for this reason, because its judgment is less reliable.
 //   claim-10  A command gives up its claim when the link to its sender is down. Nobody awaits its result.
@@ -40,8 +42,7 @@ struct gr_claim {
     gr_hybrid ticket; // smaller is older
     uint16_t awaited[RIVALS_MAX];
     uint8_t count;
-    bool is_contested;            // a rival is active in the partition
-    struct gr_instant idle_since; // claim-7: the latest among the grants
+    bool is_contested; // a rival is active in the partition
 };
 
 static bool is_recent(const struct gr_node *node, struct gr_instant at)
@@ -49,7 +50,7 @@ static bool is_recent(const struct gr_node *node, struct gr_instant at)
     return at.ns != 0 && node->now.ns - at.ns < node->config.failover_timeout.ns;
 }
 
-// route-11. That member, which may be this node, has declined a claim in the partition.
+// claim-8. That member, which may be this node, has declined a claim in the partition.
 static void prefer(
     const struct gr_node *node, struct gr_coordination *coordination, uint16_t decliner)
 {
@@ -88,7 +89,7 @@ static void begin(struct gr_node *node, struct gr_task *task)
         add_rival(node, claim, ring->before[(size_t)partition * ring->before_n + i]);
     if (task->coordination->has_claimant)
         add_rival(node, claim, task->coordination->claimant);
-    task->state = CLAIMING;
+    task->state = GR_TASK_CLAIMING;
 }
 
 // claim-1, claim-3.
@@ -133,60 +134,69 @@ static void send_claims(struct gr_node *node, const struct gr_task *task)
     }
 }
 
-enum gr_claim_verdict gr_claim_ask(struct gr_node *node, struct gr_task *task)
+bool gr_claim_enter(struct gr_node *node, struct gr_task *task)
+{
+    task->coordination = &node->partition[task->partition].coordination;
+    gr_list_append(&task->coordination->tasks, &task->link);
+    task->advanced = node->now;
+    return task->coordination->is_claimed || task->command.fails_over || // claim-3, claim-5
+           node->config.skips_claims || !GR_RULE(node, UNCLAIMED) ||
+           !GR_RULE(node, ANY_COORDINATOR);
+}
+
+void gr_claim_leave(struct gr_node *node, struct gr_task *task, const struct gr_result *result)
+{
+    gr_list_remove(&task->coordination->tasks, &task->link);
+    if (task->state != GR_TASK_STARTING &&
+        !(task->state == GR_TASK_CLAIMING && result->err == GR_ERR_UNREACHABLE))
+        task->coordination->ended = node->now;
+}
+
+enum gr_err gr_claim_ask(struct gr_node *node, struct gr_task *task, bool *ret_is_granted)
 {
     if (task->claim == NULL)
         begin(node, task);
-    if (is_granted(node, task))
-        return GR_CLAIM_GRANTED;
+    *ret_is_granted = is_granted(node, task);
+    if (*ret_is_granted)
+        return GR_OK;
+    if (gr_node_uses_terms(node)) // The command is sent again, for a term.
+        return GR_ERR_BUSY;
     if (gr_instant_reached(node->now, task->call.deadline))
-        return GR_CLAIM_EXPIRED;
+        return GR_ERR_KEY_LOCKED;
     if (!gr_node_peer_up(node, task->owner.member)) // claim-10
-        return GR_CLAIM_DECLINED;
-
+        return GR_ERR_UNREACHABLE;
     send_claims(node, task);
-    gr_timer_set(
-        &node->timers, &task->call.timer, gr_instant_after(node->now, gr_span_ms(RETRY_MS_MAX)));
-    return GR_CLAIM_WAITS;
+    gr_task_set_timer(node, task, gr_span_ms(RETRY_MS_MAX));
+    return GR_OK;
 }
 
-enum gr_claim_verdict gr_claim_on_answer(
-    struct gr_node *node, struct gr_task *task, uint16_t peer, const struct gr_message *message)
+enum gr_err gr_claim_on_answer(struct gr_node *node, struct gr_task *task, uint16_t peer,
+    const struct gr_message *message, bool *ret_is_granted)
 {
+    *ret_is_granted = false;
     struct gr_claim *claim = task->claim;
     uint8_t at = 0;
     while (at < claim->count && claim->awaited[at] != peer)
         at++;
     if (at == claim->count)
-        return GR_CLAIM_WAITS;
+        return GR_OK;
     if (message->status == GR_ERR_UNREACHABLE) { // claim-8
         prefer(node, task->coordination, peer);
-        return GR_CLAIM_DECLINED;
+        return GR_ERR_UNREACHABLE;
     }
     claim->is_contested |= !message->claimed.is_idle;
     if (message->status == GR_OK) {
-        claim->idle_since.ns =
-            GR_MAX(claim->idle_since.ns, node->now.ns - gr_span_ms(message->claimed.idle_ms).ns);
         claim->awaited[at] = claim->awaited[--claim->count];
-        return is_granted(node, task) ? GR_CLAIM_GRANTED : GR_CLAIM_WAITS;
+        *ret_is_granted = is_granted(node, task);
+        return GR_OK;
     }
     gr_probe(&node->probes, GR_PROBE_CLAIM_REFUSED);
     if (task->command.has_others) // claim-4
-        return GR_CLAIM_RESTARTS;
+        return GR_ERR_RESTART;
     int64_t pause_ns = gr_span_ms(RETRY_MS_MIN).ns + (node->now.ns - task->call.begun.ns) / 4;
     gr_timer_set(&node->timers, &task->call.timer,
         (struct gr_instant){GR_MIN(node->now.ns + pause_ns, task->call.timer.at.ns)});
-    return GR_CLAIM_WAITS;
-}
-
-bool gr_claim_is_contested(const struct gr_task *task)
-{
-    return task->claim->is_contested;
-}
-
-bool gr_claim_was_idle_since(const struct gr_task *task, struct gr_instant since)
-{
-    return task->claim->count == 0 && task->claim->idle_since.ns < since.ns;
+    return GR_OK;
 }
 
 void gr_claim_on_return(struct gr_node *node)
@@ -208,9 +218,9 @@ static bool goes_first(
     const struct gr_node *node, const struct gr_task *task, uint16_t peer, gr_hybrid ticket)
 {
     const struct gr_member *member = node->ring->member;
-    if (task->state == REPLYING) // it only waits for an earlier command, which decides
+    if (task->state == GR_TASK_REPLYING) // it only waits for an earlier command, which decides
         return false;
-    if (task->state != CLAIMING)
+    if (task->state != GR_TASK_CLAIMING)
         return node->now.ns - task->advanced.ns < node->config.write_timeout.ns / 2;
     return task->claim->ticket != ticket ? task->claim->ticket < ticket
                                          : member[node->config.self].id < member[peer].id;
@@ -221,7 +231,7 @@ static void supersede(const struct gr_coordination *own, const struct gr_key *ke
 {
     for (struct gr_list_node *at = own->tasks.first; at != NULL; at = at->after) {
         struct gr_task *task = GR_CONTAINER(at, struct gr_task, link);
-        task->is_superseded |= (task->state == READING || task->state == QUEUED) &&
+        task->is_superseded |= (task->state == GR_TASK_READING || task->state == GR_TASK_QUEUED) &&
                                gr_key_equal(&task->command.request.key, key);
     }
 }
@@ -284,13 +294,14 @@ void gr_claim_on_message(struct gr_node *node, uint16_t peer, const struct gr_me
     const struct gr_latch *latch = gr_latch_find(node, &message->key);
     bool is_taken = latch != NULL && latch->lock != NULL && latch->lock->exclusive;
     if (is_taken)
-        latch->lock->is_claimed = true; // locks-4
+        latch->lock->is_claimed = true;   // locks-4
+    is_taken |= gr_node_uses_terms(node); // The peer switches over soon.
     own->is_claimed = false;
     own->has_claimant = true;
     own->claimant = peer;
     for (struct gr_list_node *at = own->tasks.first; at != NULL; at = at->after) {
         struct gr_task *task = GR_CONTAINER(at, struct gr_task, link);
-        if (task->state == CLAIMING)
+        if (task->state == GR_TASK_CLAIMING)
             task->claim->is_contested = true;
         is_taken = is_taken || (gr_key_equal(&task->command.request.key, &message->key) &&
                                    goes_first(node, task, peer, ticket));

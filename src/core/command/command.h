@@ -1,8 +1,8 @@
 // Commands and transactions, which run at the key's coordinator under the key's lock (§4.5).
 //
-// A command is an update whose reply or effect depends on the key's state. The coordinator of a key
-// is the first reachable node of its preference list. There is no election. If two nodes act as
-// coordinator, their writes merge like any concurrent writes.
+// A command is an update whose reply or effect depends on the key's state. The coordinator of a key is the
+// owner that holds the term of its partition (strict/strict.h). A majority agrees on conditional writes. Without a
+// majority, the first reachable owner coordinates the merged commands, whose writes merge like any concurrent ones.
 //
 //   receiving node                                     coordinator
 //   dispatch.c --single command--> route.c ----------> execute.c: read, lock, decide, write
@@ -47,6 +47,9 @@ struct gr_decision {
     bool conditional;         // the change follows from an earlier read of the key
     bool defers_limit;        // the size limit of a collection is left to the caller
     bool replicas_differ;     // only for a removal (decide-7)
+    bool lacks_owners;        // fewer than R owners have answered the read
+    bool is_ownerless;        // none has
+    bool is_blind;            // none has, and no write in `seen` has replaced the whole key
     // Outputs.
     enum gr_err excess;      // the limit that was deferred, if the change exceeds it
     struct gr_result read;   // the client's view of `seen`
@@ -92,8 +95,18 @@ void gr_default_ttl_add(struct gr_node *node, struct gr_decision *d);
 bool gr_degraded_is_safe(const struct gr_request *request);
 // The request may be decided on a degraded read.
 bool gr_degraded_admits(const struct gr_node *node, const struct gr_request *request);
-// degraded-2, degraded-4. May turn the decision into a refusal. The read was degraded, or had no owner.
-void gr_degraded_check(const struct gr_node *node, struct gr_decision *decision, bool is_ownerless);
+// The command deletes its key, or gives it an expiry time in the past.
+bool gr_degraded_deletes(const struct gr_decision *decision);
+// degraded-2. The get has succeeded without R owners.
+bool gr_degraded_lacks_owners(const struct gr_result *read);
+// degraded-2. The command is a delete that writes a marker.
+bool gr_degraded_marks(const struct gr_node *node, const struct gr_decision *decision);
+// degraded-4. The command's reply does not depend on the data that a blind decision lacks.
+bool gr_degraded_needs_no_owner(const struct gr_request *request);
+// Turns the decision into a refusal for lack of a read quorum.
+void gr_degraded_refuse(struct gr_decision *decision);
+// degraded-2, degraded-4. May refuse the decision. The read was degraded, or had no owner.
+void gr_degraded_check(const struct gr_node *node, struct gr_decision *decision);
 
 // ---- edit_ordered.c -------------------------------------------------------------------------
 
@@ -115,15 +128,31 @@ bool gr_abandoned_refuses(const struct gr_node *node, const struct gr_decision *
 // The earliest time at which this node may give up on a command that it sends now.
 struct gr_instant gr_abandoned_from(const struct gr_node *node, const struct gr_request *request);
 
+// ---- execute_checks.c ------------------------------------------------------------------------
+
+// route-4. The owners have refused to coordinate for this reason. True: the change is refused too.
+bool gr_refusal_applies(
+    struct gr_node *node, enum gr_err refusal, const struct gr_decision *decision);
+
+// ---- doubted.c -------------------------------------------------------------------------------
+
+// Before a coordinator decides. False: it must refuse with GR_ERR_BUSY. Otherwise a relative TTL that was
+// computed more than failover_timeout ago now counts from the present.
+bool gr_doubted_admits(const struct gr_node *node, struct gr_request *request);
+struct gr_time_use gr_doubted_use(const struct gr_decision *decision);
+// Before a reply, which gr_held_tell then sends. One without a write becomes GR_ERR_BUSY if `use` is doubted.
+void gr_doubted_check(const struct gr_node *node, struct gr_time_use use, struct gr_result *result);
+
 // ---- solo.c ---------------------------------------------------------------------------------
 
 // Copies a single command that its coordinator has refused with GR_ERR_PAGED, and runs it.
 void gr_solo_start(
     struct gr_node *node, const struct gr_asker *asker, const struct gr_request *request);
-// update-3. Clears the key if it has expired, and then starts the increment.
-void gr_solo_clear_first(
+// Copies a single command and has it executed: by its coordinator, or in a group (solo-3).
+void gr_solo_route(
     struct gr_node *node, const struct gr_asker *asker, const struct gr_request *request);
-void gr_solo_timer(struct gr_node *node, struct gr_call *call);
+// The request that is due at the timer of its call.
+const struct gr_request *gr_solo_next(const struct gr_call *call, struct gr_asker *ret_asker);
 
 // ---- restore.c ------------------------------------------------------------------------------
 
@@ -140,23 +169,40 @@ typedef void gr_request_starter(
 
 // Copies the command and has it executed: by member `at`, or by the key's coordinator.
 // `if_paged`, which may be NULL, takes over a request that must clear a paged key.
-void gr_route_start(struct gr_node *node, const struct gr_asker *asker,
+// Returns the id of its call, which may have ended.
+uint64_t gr_route_start(struct gr_node *node, const struct gr_asker *asker,
     const struct gr_command *command, int at, gr_request_starter *if_paged);
 void gr_route_on_result(
     struct gr_node *node, struct gr_call *call, uint16_t peer, const struct gr_result *result);
 void gr_route_on_unreachable(struct gr_node *node, struct gr_call *call, uint16_t peer);
 void gr_route_timer(struct gr_node *node, struct gr_call *call);
-// route-4. The owners have refused to coordinate for this reason. True: the change is refused too.
-bool gr_route_refuses(
-    struct gr_node *node, enum gr_err refusal, const struct gr_decision *decision);
 // Sends the commands whose coordinator has answered a ping.
 void gr_route_resume(struct gr_node *node);
+
+// ---- tokens.c, old_token.c ------------------------------------------------------------------
+
+// A token has the form of a dot. Its actor has this store id, and a timestamp in place of a run.
+constexpr uint64_t GR_TOKEN_STORE = UINT64_MAX;
+
+// Copies and starts a request for which gr_request_has_token holds. `submit` takes the requests of
+// its transaction.
+void gr_tokens_start(struct gr_node *node, const struct gr_asker *asker,
+    const struct gr_request *request, gr_request_starter *submit);
+void gr_tokens_timer(struct gr_node *node, struct gr_call *call);
+// The same before the switchover. `if_paged` is as for gr_route_start.
+void gr_old_token_start(struct gr_node *node, const struct gr_asker *asker,
+    const struct gr_request *request, gr_request_starter *if_paged);
+void gr_old_token_timer(struct gr_node *node, struct gr_call *call);
+void gr_old_token_on_link_down(struct gr_node *node, struct gr_call *call, uint16_t peer);
+// Handles a DRAWN. False: the message is for put.c.
+bool gr_old_token_on_drawn(struct gr_node *node, uint16_t peer, const struct gr_message *message);
 
 // ---- execute.c ------------------------------------------------------------------------------
 
 // Copies the command and executes it here. `asker` says at which node its client is.
 void gr_execute_start(
     struct gr_node *node, const struct gr_asker *asker, const struct gr_command *command);
+void gr_execute_deinit(struct gr_node *node);
 void gr_execute_timer(struct gr_node *node, struct gr_call *call);
 void gr_execute_on_claimed(
     struct gr_node *node, struct gr_call *call, uint16_t peer, const struct gr_message *message);
@@ -164,7 +210,7 @@ void gr_execute_on_claimed(
 void gr_execute_acked(struct gr_node *node, const struct gr_asker *asker, uint8_t acks,
     uint8_t durable, bool settled);
 
-// ---- strict/ -----------------------------------------------------------------------------------
+// ---- strict_*.c -------------------------------------------------------------------------------
 
 // Starts a client request like gr_request_start. False: it concerns only ordinary keys.
 // `if_paged` is as for gr_route_start.
@@ -176,32 +222,71 @@ bool gr_strict_flush_start(struct gr_node *node, const struct gr_asker *asker,
 void gr_strict_flush_timer(struct gr_node *node, struct gr_call *call);
 // strict_request-1. Does nothing unless the request's key is strict.
 void gr_strict_adapt(const struct gr_node *node, struct gr_request *request);
-// These replace gr_decide and gr_execute_start.
+// It replaces gr_decide.
 void gr_strict_decide(struct gr_node *node, struct gr_decision *decision);
-void gr_strict_task_start(
-    struct gr_node *node, const struct gr_asker *asker, const struct gr_command *command);
-void gr_strict_task_timer(struct gr_node *node, struct gr_call *call);
-void gr_strict_commits_deinit(struct gr_node *node);
+// strict_decide-1. `chosen` is the dot of the latest chosen write.
+struct gr_record gr_strict_with_context(
+    struct gr_node *node, struct gr_dot chosen, struct gr_record seen);
 
-// What a route has learned since it began to try the voters (strict_search.c). Zeroed at first.
-struct gr_strict_search {
-    uint8_t refusals;
-    bool has_hope, has_full;
-    enum gr_err reason;
-    struct gr_instant dequeued; // strict_search-4, or 0
+// ---- classes.c ---------------------------------------------------------------------------------
+
+// The mode in which a command looks for its coordinator.
+enum gr_command_mode gr_mode_of(const struct gr_node *node, const struct gr_command *command);
+// A conditional request would need a majority, although it runs in that mode.
+bool gr_mode_wants_majority(
+    const struct gr_node *node, enum gr_command_mode mode, const struct gr_request *request);
+// classes-1.
+bool gr_class_is_conditional(const struct gr_request *request);
+// classes-2. The key is a guard; the decision extends the TTL of one.
+bool gr_class_guards(const struct gr_record *seen);
+bool gr_class_extends_guard(const struct gr_decision *decision);
+
+// ---- sums.c ------------------------------------------------------------------------------------
+
+// The string, field or member that an increment has changed.
+struct gr_counted_row {
+    enum gr_type type; // GR_TYPE_NONE: there is none
+    struct gr_bytes name;
+    struct gr_record read; // as it was before, with all that it had seen
 };
+
+// That of a decided increment. It borrows from the decision's state.
+struct gr_counted_row gr_counted_row(struct gr_arena *arena, const struct gr_decision *decision);
+// sums-1. These return the draft for an agreed write, whose sum has that provisional dot, and for a merged one.
+struct gr_record gr_sums_write(struct gr_node *node, const struct gr_counted_row *row,
+    const struct gr_record *draft, struct gr_dot dot, struct gr_request_id id);
+struct gr_record gr_sums_add_shares(
+    struct gr_node *node, const struct gr_counted_row *row, const struct gr_record *draft);
+
+// ---- search.c ----------------------------------------------------------------------------------
+
+// What a route has learned since it began to try the voters. Zeroed at first.
+struct gr_search {
+    uint8_t refusals;
+    uint8_t failed; // search-3: positions, a bit each
+    bool has_hope;  // A voter was in an election, or will soon be able to serve.
+    enum gr_err reason;
+    struct gr_instant dequeued; // search-4, or 0
+};
+
 // The member that comes first, or -1.
-int gr_strict_search_hint(const struct gr_node *node, const struct gr_command *command);
+int gr_search_hint(const struct gr_node *node, const struct gr_command *command);
 // Before the command is sent to the next voter.
-void gr_strict_search_aim(
-    const struct gr_node *node, const struct gr_strict_search *search, struct gr_command *command);
-// True: after that result of the member, the next voter is tried.
-bool gr_strict_search_goes_on(struct gr_node *node, struct gr_strict_search *search,
+void gr_search_aim(
+    const struct gr_node *node, const struct gr_search *search, struct gr_command *command);
+// After that result of the member, the next voter is tried.
+void gr_search_note_refusal(struct gr_node *node, struct gr_search *search,
     struct gr_command *command, uint16_t member, const struct gr_result *result);
+// That result ends the search.
+void gr_search_note_result(struct gr_node *node, const struct gr_search *search,
+    const struct gr_command *command, uint16_t member, const struct gr_result *result);
+// How long a merged command waits for elections, and whether that time has passed.
+struct gr_span gr_search_merged_patience(const struct gr_node *node);
+bool gr_search_is_overdue(const struct gr_node *node, const struct gr_search *search,
+    const struct gr_call *route, const struct gr_command *command);
 // No voter is left. With GR_OK, all are tried again at *ret_at.
-[[nodiscard]] enum gr_err gr_strict_search_again(struct gr_node *node,
-    struct gr_strict_search *search, const struct gr_call *route, struct gr_command *command,
-    struct gr_instant *ret_at);
+[[nodiscard]] enum gr_err gr_search_again(struct gr_node *node, struct gr_search *search,
+    const struct gr_call *route, struct gr_command *command, struct gr_instant *ret_at);
 
 // ---- claim.c -----------------------------------------------------------------------------------
 
@@ -222,9 +307,9 @@ void gr_increments_execute(struct gr_node *node);
 
 // ---- locks.c --------------------------------------------------------------------------------
 
-// The latch is held by a keyop of the owner, and the key is not locked, unless all its locks are shared.
+// The latch is held by a keyop of the owner, and the key is not locked.
 void gr_locks_grant(struct gr_node *node, struct gr_latch *latch, const struct gr_lock_owner *owner,
-    bool exclusive, bool is_shared);
+    bool exclusive, uint64_t term);
 // The owner's lock on that key; NULL if it has none, or if the lock is not valid any more (locks-2).
 struct gr_lock *gr_locks_find(
     struct gr_node *node, const struct gr_key *key, const struct gr_lock_owner *owner);
@@ -241,19 +326,21 @@ void gr_locks_deinit(struct gr_node *node);
 // A client's request that names a transaction. It goes to a group, or to gr_transaction_request.
 void gr_group_request(
     struct gr_node *node, const struct gr_asker *asker, const struct gr_request *request);
+// Submits the next request of a single command (solo.c).
+void gr_solo_timer(struct gr_node *node, struct gr_call *call);
 void gr_group_timer(struct gr_node *node, struct gr_call *call);
 void gr_groups_deinit(struct gr_node *node);
 
 // ---- transaction.c, commit.c ----------------------------------------------------------------
 
-// A request that names a transaction: of a client, or of solo.c.
+// A request that names a transaction: of a client, solo.c or tokens.c.
 void gr_transaction_request(
     struct gr_node *node, const struct gr_asker *asker, const struct gr_request *request);
 // The request belongs to a transaction that has had earlier requests.
 bool gr_transaction_has_begun(struct gr_node *node, const struct gr_request *request);
 // The transaction with this id has not ended.
 bool gr_transaction_is_open(struct gr_node *node, uint64_t id);
-// transaction-10. Takes a value of TIME, or 0; returns the one for a message.
+// transaction-9. Takes a value of TIME, or 0; returns the one for a message.
 void gr_transaction_note_time(struct gr_node *node, int64_t time_us);
 int64_t gr_transaction_time(const struct gr_node *node);
 bool gr_transaction_has_failed(struct gr_node *node, uint64_t id);

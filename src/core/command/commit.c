@@ -1,7 +1,7 @@
 // Commits a transaction: one write for each changed key, at that key's coordinator (§4.5).
 //
-// There is no two-phase commit. Each key is written and unlocked on its own, so a failure can leave
-// some keys written and others not. A round commits the changes so far. Most transactions have one
+// There is no two-phase commit. The agreed keys of one partition are written together (commit_parts.c), and any
+// other key on its own. A failure can therefore leave some keys written and others not. A round commits the changes so far. Most transactions have one
 // round, at their end.
 //
 //   commit-1  A round begins only when all locks have been granted. No lock is released earlier.
@@ -22,6 +22,7 @@
 //
 // Owns: nothing. Limits: WINDOW keys and WINDOW_BYTES in flight.
 #include "core/command/transaction.h"
+#include "core/data/draft.h"
 
 enum {
     WINDOW = 256,
@@ -32,16 +33,11 @@ enum {
     IDLE_NS = 2000000
 };
 
-void gr_commit_begin(struct gr_node *node, struct gr_transaction *tx, enum gr_round round)
+// commit-6.
+static void move_sources_last(struct gr_transaction *tx)
 {
-    gr_assert(tx->loading == 0 && tx->round == GR_ROUND_NONE && tx->in_flight == 0); // commit-1
-    gr_moves_on_write(node, tx);
-    tx->round = round;
-    tx->phase = tx->has_strict ? GR_PHASE_CONFIRMS : GR_PHASE_WRITES;
-    tx->next_key = 0;
-    tx->burst = FIRST_BURST * GR_MAX(tx->units, 1U);
     struct gr_list_node *link = tx->ordered ? NULL : tx->dirty.first;
-    for (uint32_t left = tx->dirty.count; link != NULL && left > 0; left--) { // commit-6
+    for (uint32_t left = tx->dirty.count; link != NULL && left > 0; left--) {
         struct gr_used_key *key = GR_CONTAINER(link, struct gr_used_key, in_dirty);
         link = link->after;
         if (key->last) {
@@ -49,7 +45,38 @@ void gr_commit_begin(struct gr_node *node, struct gr_transaction *tx, enum gr_ro
             gr_list_append(&tx->dirty, &key->in_dirty);
         }
     }
+}
+
+// commit-6. All parts of a proposal are written last if one of them is.
+static void delay_parts_of_sources(struct gr_transaction *tx)
+{
+    for (uint32_t i = 0; i < tx->key_count; i++) {
+        struct gr_used_key *first = tx->key[i], *part = first;
+        bool has_source = false;
+        for (; first->last_part != NULL && (part = part->next_part) != first;)
+            has_source |= part->last && part->in_dirty.in;
+        for (; has_source && (part = part->next_part) != first;)
+            part->last = first->last = true;
+    }
+    move_sources_last(tx);
+}
+
+enum gr_err gr_commit_begin(struct gr_node *node, struct gr_transaction *tx, enum gr_round round)
+{
+    gr_assert(tx->loading == 0 && tx->round == GR_ROUND_NONE && tx->in_flight == 0); // commit-1
+    move_sources_last(tx);
+    enum gr_err err = tx->has_terms ? gr_parts_plan(node, tx) : GR_OK;
+    if (err != GR_OK)
+        return err;
+    if (tx->has_terms && tx->dirty.count > 1)
+        delay_parts_of_sources(tx);
+    gr_moves_on_write(node, tx);
+    tx->round = round;
+    tx->phase = tx->has_terms ? GR_PHASE_CONFIRMS : GR_PHASE_WRITES;
+    tx->next_key = 0;
+    tx->burst = FIRST_BURST * GR_MAX(tx->units, 1U);
     node->executing++;
+    return GR_OK;
 }
 
 static void on_committed(struct gr_node *node, const struct gr_asker *asker,
@@ -84,12 +111,40 @@ static void on_committed(struct gr_node *node, const struct gr_asker *asker,
     gr_transaction_wake(node, tx);
 }
 
+// sums-1. The result is in node->scratch, unless it is wide.
+static struct gr_record draft_of(struct gr_node *node, struct gr_used_key *key)
+{
+    struct gr_record draft = key->copy.draft.record;
+    if (key->counted.type == GR_TYPE_NONE)
+        return gr_kept_value_omit(node, key, &draft);
+    if (key->next_part != NULL)
+        draft = gr_sums_write(
+            node, &key->counted, &draft, gr_draft_dot(key->copy.changes + 1), key->id);
+    else
+        draft = gr_sums_add_shares(node, &key->counted, &draft);
+    return gr_node_is_wide(node, &draft) ? gr_record_copy(&key->copy.arena, &draft, false) : draft;
+}
+
+// commit_parts-3. The key's own commit follows.
+static void confirm_only(struct gr_node *node, struct gr_transaction *tx, struct gr_used_key *key)
+{
+    struct gr_command command = gr_transaction_command(tx, key, GR_COMMAND_COMMIT);
+    command.parts = 1;
+    command.confirms = command.keeps_lock = true;
+    key->write = key->write_bytes = 0;
+    tx->in_flight++;
+    struct gr_asker asker = {
+        .kind = GR_ASKER_HERE, .told = on_committed, .call = tx->call.id, .ticket = key->index};
+    gr_route_start(node, &asker, &command, key->coordinator, NULL);
+}
+
 static void send_part(
     struct gr_node *node, struct gr_transaction *tx, struct gr_used_key *key, uint32_t parts)
 {
     struct gr_command command = gr_transaction_command(tx, key, GR_COMMAND_COMMIT);
     command.parts = parts;
-    command.draft = gr_kept_value_omit(node, key, &key->copy.draft.record);
+    command.draft = draft_of(node, key);
+    command.follows = key->follows && node->config.spoken >= GR_SPOKEN_TERMS;
     command.counts = key->counts;
     command.time_us = gr_transaction_time(node);
     command.degraded = key->is_degraded;
@@ -98,7 +153,6 @@ static void send_part(
     command.request.id = key->id;
     command.request.ticket = key->write = key->in_dirty.in ? gr_commit_add_write(node, tx) : 0;
     key->write_bytes = gr_command_bytes(&command);
-    gr_usage_note_commit(node, &key->key, key->write != 0);
     struct gr_shared *shared = gr_node_is_wide(node, &command.draft)
                                    ? gr_wide_write_share(&key->copy.arena, &command.draft)
                                    : NULL;
@@ -116,22 +170,29 @@ static void send_part(
         gr_shared_release(shared);
 }
 
-// strict_commit-1. A strict key that has changed or confirms is sent with the other keys of its partition.
+// commit_parts-1. The key is sent with its other parts. Protocol 8 expects every strict key as a part.
 static void send_key(struct gr_node *node, struct gr_transaction *tx, struct gr_used_key *key)
 {
     gr_assert(tx->error.err == GR_OK || (tx->wrote && !tx->ordered)); // commit-3
     gr_assert(key->in_dirty.in || key->confirms ||
               (key->locked && tx->round == GR_ROUND_RELEASE)); // commit-4
+    if (tx->phase == GR_PHASE_CONFIRMS && key->last_part == NULL) {
+        confirm_only(node, tx, key);
+        return;
+    }
+    if (key->last_part == NULL) {
+        send_part(node, tx, key, key->mode == GR_MODE_STRICT);
+        return;
+    }
     uint32_t parts = 1;
-    for (const struct gr_used_key *other = key->next_part;
-        other != NULL && other != key && (key->in_dirty.in || key->confirms);
-        other = other->next_part)
+    for (const struct gr_used_key *other = key->next_part; other != key; other = other->next_part)
         parts++;
+    key->last_part = NULL;
     for (uint32_t i = 0; i < parts; i++, key = key->next_part)
         send_part(node, tx, key, parts);
 }
 
-// strict_commit-6. NULL: there is none for now. The phase ends when all have been answered.
+// commit_parts-4. NULL: there is none for now. The phase ends when all have been answered.
 static struct gr_used_key *next_to_confirm(struct gr_transaction *tx)
 {
     while (tx->next_key < tx->key_count && !tx->lost) {

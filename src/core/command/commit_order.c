@@ -49,12 +49,24 @@ bool gr_commit_order_sort(const struct gr_node *node, struct gr_transaction *tx)
     return tx->has_stages;
 }
 
+bool gr_commit_order_differs(const struct gr_used_key *a, const struct gr_used_key *b)
+{
+    return stage_of(a) != stage_of(b);
+}
+
 bool gr_commit_order_admits(
     const struct gr_node *node, struct gr_transaction *tx, const struct gr_used_key *key)
 {
     uint8_t stage = key != NULL ? stage_of(key) : UINT8_MAX;
     gr_assert(tx->has_stages && stage >= tx->stage);
-    if (stage != tx->stage && tx->in_flight > 0) // commit_order-1
+    uint8_t last = key != NULL ? last_unit(key) : 0;
+    bool waits = stage != tx->stage;
+    for (const struct gr_used_key *part = key != NULL ? key->next_part : NULL;
+        part != NULL && part != key && part->in_dirty.in; part = part->next_part) {
+        waits |= stage_of(part) != stage;
+        last = last_unit(part);
+    }
+    if (waits && tx->in_flight > 0) // commit_order-1
         return false;
     if (tx->error.err == GR_OK && key != NULL && first_unit(key) > tx->sent_unit &&
         gr_instant_reached(node->now, tx->stages_end)) // commit_order-4
@@ -63,6 +75,6 @@ bool gr_commit_order_admits(
         return false; // commit_order-3
     tx->stage = stage;
     if (key != NULL)
-        tx->sent_unit = last_unit(key);
+        tx->sent_unit = last;
     return true;
 }

@@ -9,9 +9,10 @@
 //       (timestamp, then request id): last-write-wins.
 //   decide-2  A TTL update (`touch`: EXPIRE, PERSIST, GETEX) writes every existing sibling, with its dot and origin. Those that have not expired get the new expiry time. It never revives a value that was replaced or
 //       deleted, in whichever order the writes arrive.
-//   decide-3  A command that acts on an existing value writes nothing if the value is absent or expired. A delete also removes the live siblings that an expired value hides.
+//   decide-3  A command that acts on an existing value writes nothing if the value is absent or expired. A
+//       delete also removes the live siblings that an expired value hides, and may write a marker (degraded-2).
 //   decide-4  A command that only adds to a key stays available without a read quorum. It is applied
-//       to whatever could be read.
+//       to whatever could be read, within the limits of degraded-4.
 //   decide-5  Two coordinators of one key can both find a condition true. Neither write replaces the
 //       other (decide-1). Such writes are marked (GR_ORIGIN_CONDITIONAL), and a replica counts a
 //       conflict when one of them becomes a sibling of another value.
@@ -27,6 +28,7 @@
 #include "base/hash.h"
 #include "core/command/command.h"
 #include "core/data/pages.h"
+#include "core/members/time.h"
 
 bool gr_decide_counts(const struct gr_request *request)
 {
@@ -45,8 +47,9 @@ bool gr_decide_only_adds(const struct gr_request *request)
 {
     enum gr_verb verb = request->verb;
     return request->op == GR_OP_UPDATE &&
-           (verb == GR_VERB_ADD || verb == GR_VERB_LOCK || gr_update_is_plain(request) ||
-               (verb == GR_VERB_INSERT && !request->nx) || verb == GR_VERB_PURGE);
+           (((verb == GR_VERB_ADD || verb == GR_VERB_INSERT) &&
+                !gr_update_has_condition(request)) ||
+               verb == GR_VERB_LOCK || gr_update_is_plain(request) || verb == GR_VERB_PURGE);
 }
 
 bool gr_decide_skips_values(const struct gr_request *request)
@@ -104,6 +107,7 @@ static bool condition_holds(
 // What a command does to the value that it sees.
 struct effect {
     enum { NOTHING, REPLACE, REMOVE, TOUCH } action;
+    bool marks; // with REMOVE (degraded-2)
     enum gr_err err;
     struct gr_bytes value;
     struct gr_wall expires;
@@ -181,7 +185,7 @@ static struct gr_record renew_values(
             continue;
         struct gr_sibling *kept = &sibling[count++];
         *kept = *old;
-        if (old != winner && gr_sibling_due(old, d->now))
+        if ((old != winner && gr_sibling_due(old, d->now)) || gr_sibling_is_marker(old))
             continue;
         kept->touch = time;
         kept->expires = expires;
@@ -189,6 +193,17 @@ static struct gr_record renew_values(
         kept->renewed = true;
     }
     return (struct gr_record){.sibling = count > 0 ? sibling : NULL, .count = count};
+}
+
+// degraded-2. It has expired also for a node whose clock is somewhat behind.
+static struct gr_record make_marker(
+    struct gr_arena *arena, const struct gr_decision *d, const struct gr_origin *origin)
+{
+    int64_t ms = GR_MIN(gr_hybrid_ms(origin->time), d->now.ms) - GR_TIME_NEAR_MS;
+    struct gr_sibling *marker = gr_arena_new(arena, struct gr_sibling);
+    *marker = (struct gr_sibling){.dot = d->dot, .origin = *origin, .expires.ms = GR_MAX(ms, 1)};
+    marker->origin.id.number |= GR_ORIGIN_MARKER;
+    return (struct gr_record){.sibling = marker, .count = 1};
 }
 
 // decide-1, decide-2. Of a counter that was never SET, only the shares get the new expiry time.
@@ -199,6 +214,8 @@ static struct gr_record write_string(struct gr_node *node, const struct gr_decis
     struct gr_record delta = GR_RECORD_NOTHING;
     if (effect->action == TOUCH) {
         delta = renew_values(node, d, effect->expires, origin->time);
+    } else if (effect->marks) {
+        delta = make_marker(arena, d, origin);
     } else if (effect->action == REPLACE) {
         struct gr_sibling *sibling = gr_arena_array(arena, struct gr_sibling, 1);
         *sibling = (struct gr_sibling){.dot = d->dot,
@@ -249,6 +266,8 @@ static enum gr_err update_value(
     gr_assert(effect.err == GR_OK || effect.action == NOTHING);
     if (old == NULL && gr_decide_removes(request) && gr_decide_has_value(d)) // decide-3
         effect = (struct effect){.action = REMOVE, .integer = 1};
+    if (gr_degraded_marks(node, d))
+        effect = (struct effect){.action = REMOVE, .marks = true, .integer = effect.integer};
     d->result.integer = effect.integer;
     if (old != NULL && shows)
         d->result.old_value = old->value;
@@ -270,19 +289,22 @@ static enum gr_err update_value(
 static enum gr_err increment(struct gr_node *node, struct gr_decision *d, gr_hybrid time)
 {
     struct gr_arena *arena = &node->scratch;
-    struct gr_increment count = gr_update_increment(d->request);
-    gr_assert(
-        count.once.counter == 0 && (count.add == GR_ADD_WHOLE || count.add == GR_ADD_DECIMAL));
-    enum gr_type type = count.of_field ? d->request->scope.type : GR_TYPE_STRING;
+    const struct gr_request *request = d->request;
+    bool of_field = request->scope.count == 1, is_whole = request->add == GR_ADD_WHOLE;
+    gr_assert(request->scope.count <= 1 && request->once.counter == 0);
+    gr_assert(is_whole || request->add == GR_ADD_DECIMAL);
+    struct gr_bytes field = of_field ? request->scope.name[0] : gr_bytes(NULL, 0);
+    enum gr_type type = of_field ? request->scope.type : GR_TYPE_STRING;
     // The read has already added up the shares of a string.
     const struct gr_record *source =
-        count.of_field || d->read.record.count == 0 ? d->seen : &d->read.record;
+        of_field || d->read.record.count == 0 ? d->seen : &d->read.record;
     gr_number sum = 0;
     bool allowed = true;
     enum gr_err err =
         type == GR_TYPE_ZSET
             ? gr_edit_score_increment(node, d, &allowed)
-            : gr_decide_limit(d, gr_count_sum(node, &count, source, &d->read.value, &sum));
+            : gr_decide_limit(d, gr_value_sum(arena, source, &d->read.value,
+                                     of_field ? &field : NULL, request->amount, is_whole, &sum));
     if (err != GR_OK || !allowed)
         return err;
     if (d->read.value.due && !gr_change_can_clear(d->seen))
@@ -290,22 +312,22 @@ static enum gr_err increment(struct gr_node *node, struct gr_decision *d, gr_hyb
     struct gr_record first =
         gr_change_begin(arena, d->seen, &d->read.value, time, node->config.canary);
     struct gr_record then = gr_record_merge(arena, d->seen, &first);
-    const struct gr_record *row = gr_folder_find(&then, type, count.field);
+    const struct gr_record *row = gr_folder_find(&then, type, field);
     bool takes;
     d->opens = gr_counter_own(row, &d->pen) == NULL;
     struct gr_record added =
-        gr_counter_add(arena, row, &d->pen, &d->share, time, count.amount, &takes);
+        gr_counter_add(arena, row, &d->pen, &d->share, time, request->amount, &takes);
     if (added.count > 1)
         gr_probe(&node->probes, GR_PROBE_SHARE_FOLDED);
-    added = gr_change_at(arena, type, count.field, &added);
+    added = gr_change_at(arena, type, field, &added);
     d->delta = gr_record_merge(arena, &first, &added);
-    if (!gr_record_empty(&first) || (takes && !count.of_field)) // change-4
+    if (!gr_record_empty(&first) || (takes && !of_field)) // change-4
         d->delta.context = gr_context_with(arena, &d->delta.context, &d->dot);
     if (type == GR_TYPE_ZSET)
         return GR_OK;
     char digits[GR_NUMBER_TEXT_BYTES];
     d->result.old_value = gr_arena_copy(arena, gr_bytes(digits, gr_number_print(sum, digits)));
-    d->result.integer = count.add == GR_ADD_WHOLE ? (int64_t)(sum / GR_NUMBER_ONE) : 0;
+    d->result.integer = is_whole ? (int64_t)(sum / GR_NUMBER_ONE) : 0;
     return GR_OK;
 }
 
@@ -314,10 +336,8 @@ static enum gr_err increment(struct gr_node *node, struct gr_decision *d, gr_hyb
 // decide-8.
 static enum gr_err purge(struct gr_node *node, struct gr_decision *d, gr_hybrid time)
 {
-    if (d->seen->folder == NULL || !d->read.value.due) {
-        d->result.merged = d->request->transaction.number != 0 ? d->seen : NULL; // update-3
+    if (d->seen->folder == NULL || !d->read.value.due)
         return GR_OK;
-    }
     if (gr_record_is_paged(d->seen) && !gr_change_can_clear(d->seen))
         return GR_ERR_PAGED;
     struct gr_record clear = gr_change_clear(&node->scratch, d->seen, time);
@@ -345,13 +365,15 @@ static enum gr_err update(struct gr_node *node, struct gr_decision *d)
     struct gr_origin origin = {.time = gr_abandoned_timestamp(node, d), .id = request->id}; // put-3
     if (request->nx || d->conditional)
         origin.id.number |= GR_ORIGIN_CONDITIONAL; // decide-5
+    if (request->verb == GR_VERB_INSERT && d->is_blind && node->config.spoken >= GR_SPOKEN_TERMS)
+        origin.id.number |= GR_ORIGIN_OWNERLESS; // value-1
     switch (request->verb) {
     case GR_VERB_MARK:
         d->result.integer = (int64_t)mark_of(&d->read);
         return GR_OK;
     case GR_VERB_LOCK:
     case GR_VERB_LOAD:
-        d->result.time_us = gr_time_if_near(node->time_us, node->wall); // transaction-10
+        d->result.time_us = gr_time_if_near(node->time_us, node->wall); // transaction-9
         return GR_OK;
     case GR_VERB_ADD:
         return increment(node, d, origin.time);
@@ -415,7 +437,7 @@ void gr_decide(struct gr_node *node, struct gr_decision *d)
         .expires = d->read.value.expires,
         .now = d->now};
     d->result.err = update(node, d);
-    if (d->replicas_differ && d->result.err == GR_OK)
+    if (d->replicas_differ && d->result.err == GR_OK && !gr_degraded_marks(node, d))
         repeat_removal(node, d);
     d->result.outcome = d->result.err == GR_OK ? GR_DONE : GR_REJECTED;
     d->result.written = !gr_record_empty(&d->delta);

@@ -1,46 +1,26 @@
 // Directs client requests and the commands of peers to the code that handles them.
 //
 //   dispatch-1  A plain write and a read are coordinated by the node that receives them. Every other
-//       update is a command, with the exceptions that request/update.c lists.
+//       update is a command, or a transaction if it has an idempotency token.
 //   dispatch-2  A plain write that meets a paged key becomes a command, which clears that key.
 //
 // Owns: nothing.
 #include "core/command/command.h"
 
-// dispatch-1. Under `w local` the first owner of all sites counts, so that the sums are unique.
-static bool is_counted_by_owner(const struct gr_node *node, const struct gr_request *request)
-{
-    return request->verb == GR_VERB_ADD && request->scope.type != GR_TYPE_ZSET &&
-           (request->add == GR_ADD_TICKET || request->once.counter != 0 ||
-               (node->config.w == GR_QUORUM_LOCAL &&
-                   gr_route_coordinator(node, &request->key) != GR_ROUTE_ANY));
-}
-
-static void start_command(
-    struct gr_node *node, const struct gr_asker *asker, const struct gr_request *request)
-{
-    struct gr_command command = {.kind = GR_COMMAND_RUN, .request = *request};
-    command.request.id = gr_node_request_id(node, request->id);
-    gr_route_start(node, asker, &command, GR_ROUTE_ANY, gr_solo_start);
-}
-
-// dispatch-2, update-3.
+// dispatch-2.
 static void as_command(struct gr_node *node, const struct gr_put *put)
 {
     struct gr_request request = gr_update_request(node, put);
-    if (request.verb == GR_VERB_SET)
-        start_command(node, &put->call.asker, &request);
-    else
-        gr_solo_clear_first(node, &put->call.asker, &request);
+    gr_solo_route(node, &put->call.asker, &request);
 }
 
 static void start_update(
     struct gr_node *node, const struct gr_asker *asker, const struct gr_request *request)
 {
-    if (gr_update_is_plain(request) || is_counted_by_owner(node, request))
+    if (gr_update_is_plain(request)) // dispatch-1
         gr_update_start(node, asker, request, as_command);
     else
-        start_command(node, asker, request);
+        gr_solo_route(node, asker, request);
 }
 
 static void start_put(
@@ -49,13 +29,14 @@ static void start_put(
     struct gr_write write = gr_update_write(node, request);
     write.origin.time = gr_node_hybrid(node, 0);
     write.expires = request->expires;
+    write.ttl_from = request->ttl_from;
     write.default_ttl_s = request->default_ttl_s;
     write.remove = request->remove;
     write.exact = true;
     write.value = request->value;
     write.has_metadata = request->has_metadata;
     write.context = request->context;
-    gr_put_start(node, asker, &request->key, &write,
+    gr_held_put_start(node, asker, &request->key, &write,
         asker->timed ? request->timeout : node->config.write_timeout);
 }
 
@@ -84,6 +65,13 @@ void gr_request_start(struct gr_node *node, const struct gr_request *request)
 {
     struct gr_asker asker = gr_asker_client(node, request);
     gr_request_count(node, &asker);
+    if (gr_request_has_token(request)) {
+        if (node->config.spoken < GR_SPOKEN_TERMS)
+            gr_old_token_start(node, &asker, request, gr_solo_start);
+        else
+            gr_tokens_start(node, &asker, request, gr_transaction_request);
+        return;
+    }
     if (node->patterns.count > 0 && gr_strict_request_start(node, &asker, request, gr_solo_start))
         return;
     switch (request->op) {
@@ -110,7 +98,7 @@ void gr_request_start(struct gr_node *node, const struct gr_request *request)
         gr_moves_request(node, &asker, request);
         break;
     case GR_OP_FLUSH:
-        gr_flush_start(node, &asker, request);
+        gr_flush_start(node, &asker, request, NULL);
         break;
     case GR_OP_COUNT:
         gr_count_start(node, request);

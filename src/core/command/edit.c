@@ -57,7 +57,7 @@ static enum gr_err check_limits(const struct gr_node *node, const struct gr_deci
         bytes += (int64_t)(insert->scope.name[i].size + size);
     }
     uint64_t added = insert->scope.count - found->names.count;
-    return gr_count_has_room(
+    return gr_value_has_room(
         d->seen, &d->read.value, insert->scope.type, added > 0 ? added + request->limit : 0, bytes);
 }
 

@@ -60,7 +60,7 @@ enum gr_err gr_edit_score_increment(struct gr_node *node, struct gr_decision *d,
     if (!gr_number_fits(sum, false) || !gr_number_fits(sum + request->amount, false))
         return GR_ERR_OVERFLOW;
     enum gr_err err = exists ? GR_OK
-                             : gr_decide_limit(d, gr_count_has_room(d->seen, value, GR_TYPE_ZSET, 1,
+                             : gr_decide_limit(d, gr_value_has_room(d->seen, value, GR_TYPE_ZSET, 1,
                                                       request->scope.name[0].size));
     *ret_allowed = err == GR_OK;
     d->result.old_value = gr_rank_join(&node->scratch, rank, gr_bytes(NULL, 0));

@@ -10,7 +10,7 @@ bool gr_task_may_await_owners(const struct gr_node *node, const struct gr_task *
     bool may_answer = false;
     for (uint8_t i = 0; i < list.n; i++) {
         const struct gr_peer *owner = &node->peer[list.voter[i]];
-        may_answer |= owner->silent || (owner->up && task->is_ownerless);
+        may_answer |= owner->silent || (owner->up && task->read.is_ownerless);
     }
     return task->command.local && !task->awaits_owners && may_answer;
 }
@@ -23,7 +23,7 @@ static enum gr_err check_partition(
         return node->store;
     if (!gr_put_may_draw(node, list) || !gr_holder_shows(node, partition))
         return GR_ERR_NOT_OWNER;
-    return node->partition[partition].damage != NULL ? GR_ERR_LOADING : GR_OK; // count-4
+    return node->partition[partition].damage != NULL ? GR_ERR_LOADING : GR_OK; // dots-4
 }
 
 static enum gr_err check_replica(const struct gr_node *node, const struct gr_key *key)
@@ -39,12 +39,54 @@ bool gr_may_coordinate(const struct gr_node *node, const struct gr_key *key)
            check_replica(node, key) == GR_OK;
 }
 
+enum gr_term_use gr_task_use(const struct gr_node *node, const struct gr_task *task)
+{
+    if (task->command.mode == GR_MODE_ORDERED && node->config.w == GR_QUORUM_LOCAL)
+        return GR_USE_SITE;
+    return gr_task_is_strict(task) ? GR_USE_STRICT : GR_USE_ORDINARY;
+}
+
+bool gr_task_continues(const struct gr_task *task)
+{
+    return task->command.has_lock || task->command.kind == GR_COMMAND_COMMIT;
+}
+
+struct gr_term *gr_task_term(struct gr_node *node, const struct gr_task *task)
+{
+    if (task->term == 0)
+        return NULL;
+    bool has_locks = gr_task_continues(task) || task->command.has_others || task->is_behind;
+    struct gr_term *term =
+        gr_term_serving(node, task->partition, gr_task_use(node, task), has_locks);
+    return term != NULL && gr_term_id(term) == task->term ? term : NULL;
+}
+
+// locks-2.
 bool gr_task_has_lost_lock(struct gr_node *node, const struct gr_task *task)
 {
-    bool needs =
-        task->command.has_lock || task->command.kind == GR_COMMAND_COMMIT || task->is_behind;
-    return needs && gr_locks_find(node, &task->command.request.key, &task->owner) == NULL &&
-           GR_RULE(node, LOST_LOCK_USED);
+    if (!gr_task_continues(task) && !task->is_behind)
+        return false;
+    bool has_term = task->command.mode < GR_MODE_ORDERED || gr_task_term(node, task) != NULL;
+    bool has_lock = gr_locks_find(node, gr_task_key(task), &task->owner) != NULL;
+    return !has_term ||
+           (!has_lock && (gr_task_is_confirmed(task) || GR_RULE(node, LOST_LOCK_USED)));
+}
+
+uint8_t gr_task_majority(const struct gr_node *node, const struct gr_task *task)
+{
+    uint8_t majority = node->ring->n / 2 + 1;
+    if (node->ring->before_n == 0 || node->ring->before_n == node->ring->n)
+        return majority;
+    struct gr_preference list = gr_holder_readers(node, task->partition);
+    return gr_holder_read_quorum(node, &list, majority); // holder-9
+}
+
+// The sender and this node differ on the key's pattern, or on the switchover to terms.
+static enum gr_err check_mode(const struct gr_node *node, const struct gr_command *command)
+{
+    if (command->mode == GR_MODE_STRICT)
+        return gr_mode_of(node, command) == GR_MODE_STRICT ? GR_OK : GR_ERR_NOT_COORDINATOR;
+    return (command->mode != GR_MODE_CLAIM) == gr_node_uses_terms(node) ? GR_OK : GR_ERR_BUSY;
 }
 
 static bool quorums_fit(const struct gr_request *request, uint8_t n)
@@ -58,26 +100,35 @@ bool gr_task_may_coordinate(
 {
     const struct gr_request *request = &task->command.request;
     bool serves = node->config.service == GR_SERVICE_READY && node->wall.ms > 0;
-    uint32_t partition = gr_ring_partition(node->ring, request->key.slot);
+    uint32_t partition = task->partition;
     struct gr_preference list = gr_holder_list(node, partition);
-    enum gr_err err = serves ? check_partition(node, partition, &list) : GR_ERR_LOADING;
+    enum gr_err err = serves ? check_mode(node, &task->command) : GR_ERR_LOADING;
+    if (err == GR_OK)
+        err = gr_task_is_strict(task) ? node->store : check_partition(node, partition, &list);
     if (node->low_space && (err == GR_OK || err == GR_ERR_STALLED) && !task->command.accepts_full)
         err = GR_ERR_NO_SPACE;
-    if (err == GR_OK && task->call.asker.remote && !quorums_fit(request, node->ring->n))
+    if (err == GR_OK && task->call.asker.remote && !gr_task_is_strict(task) &&
+        !quorums_fit(request, node->ring->n))
         err = GR_ERR_NOT_OWNER; // the sender's ring may have a larger N (adopt-3)
     if (err != GR_OK) {
         *ret_refusal = (struct gr_result){.outcome = GR_REJECTED, .err = err, .now = node->wall};
         return false;
     }
     struct gr_write quorums = {.w = request->w, .pw = request->pw, .dw = request->dw};
-    return gr_put_is_possible(node, &task->call.asker, partition, &list, &quorums, ret_refusal);
+    return gr_task_is_strict(task) ||
+           gr_put_is_possible(node, &task->call.asker, partition, &list, &quorums, ret_refusal);
 }
 
 // A single command has no transaction to restart, so it is sent again.
-enum gr_err gr_task_check(struct gr_node *node, const struct gr_task *task)
+enum gr_err gr_task_check(
+    struct gr_node *node, const struct gr_task *task, const struct gr_term *term)
 {
     if (gr_task_has_lost_lock(node, task))
         return task->command.kind == GR_COMMAND_RUN ? GR_ERR_BUSY : GR_ERR_RESTART;
+    if (task->term != 0 && term == NULL)
+        return GR_ERR_NOT_COORDINATOR;
+    if (gr_task_is_strict(task))
+        return GR_OK;
     return task->is_superseded ? GR_ERR_UNREACHABLE
                                : check_replica(node, &task->command.request.key);
 }
@@ -93,4 +144,16 @@ bool gr_task_is_quorum_with_sender(const struct gr_node *node, const struct gr_t
     int other = gr_preference_voted(&list, task->owner.member);
     return request->r == 2 && request->pr <= 2 && own >= 0 && other >= 0 && own != other &&
            (list.held >> own & 1) && (list.held >> other & 1);
+}
+
+bool gr_refusal_applies(
+    struct gr_node *node, enum gr_err refusal, const struct gr_decision *decision)
+{
+    if (refusal == GR_OK || !decision->result.written)
+        return false;
+    const struct gr_request *request = decision->request;
+    bool adds_sibling = request->verb == GR_VERB_RESTORE && request->transaction.number != 0 &&
+                        request->restore.count > 1;
+    return request->verb == GR_VERB_ADD || adds_sibling ||
+           (refusal == GR_ERR_NO_SPACE && gr_replica_lacks_space(node, &decision->delta, NULL));
 }

@@ -19,7 +19,7 @@ bool gr_task_parts_suffice(struct gr_node *node, const struct gr_task *task,
     if (!gr_record_is_part(seen))
         return true;
     struct gr_value value = gr_value_of(&node->scratch, seen, node->wall);
-    if (task->combined != GR_COMBINED_MERGED ||
+    if (task->read.combined != GR_COMBINED_MERGED ||
         (!gr_record_is_part(read) && !gr_record_is_part(own)))
         return gr_value_suffices(seen, &value);
     const struct gr_scope *scope = &task->command.request.scope;
@@ -35,9 +35,9 @@ static struct gr_record combine(struct gr_node *node, const struct gr_task *task
     const struct gr_scope *scope, const struct gr_record *own, const struct gr_record *read)
 {
     struct gr_arena *arena = &node->scratch;
-    if (task->combined == GR_COMBINED_OWN)
+    if (task->read.combined == GR_COMBINED_OWN)
         return *own;
-    if (task->combined == GR_COMBINED_OTHER)
+    if (task->read.combined == GR_COMBINED_OTHER)
         return gr_change_overlay(arena, read, own, scope);
     struct gr_scope rows = {.section = scope->section, .type = scope->type};
     rows.all = !gr_record_is_part(own) && !gr_record_is_part(read);
@@ -49,14 +49,14 @@ static struct gr_record combine(struct gr_node *node, const struct gr_task *task
 static struct gr_record prove(struct gr_node *node, const struct gr_task *task,
     const struct gr_keyop *op, const struct gr_record *own, struct gr_record seen)
 {
-    if (task->combined == GR_COMBINED_MERGED && gr_record_is_part(own) &&
+    if (task->read.combined == GR_COMBINED_MERGED && gr_record_is_part(own) &&
         op->scope.section == NULL) {
         struct gr_census rest = own->folder->rest;
         rest.paged = true;
         rest.bound = seen.folder->rest.bound;
         seen = gr_folder_with_rest(&node->scratch, &seen, &rest);
     }
-    struct gr_pen pen = gr_count_pen(node, op->partition);
+    struct gr_pen pen = gr_dots_pen(node, op->partition);
     return gr_change_prove(&node->scratch, &seen, &pen);
 }
 
@@ -109,6 +109,7 @@ struct gr_get_options gr_task_read_options(struct gr_node *node, const struct gr
         .pr = request->pr,
         .scope = gr_command_scope(command),
         .coordinates = !command->local,
+        .takes_part = command->local,
         .compares = gr_task_may_remove(task),
         .needs_digest = command->kind == GR_COMMAND_LOCK && command->has_lock,
         .is_behind = task->is_behind,
@@ -121,6 +122,14 @@ struct gr_get_options gr_task_read_options(struct gr_node *node, const struct gr
     options.is_strict =
         !options.anyhow &&
         !(command->kind == GR_COMMAND_LOCK ? command->degraded : gr_degraded_admits(node, request));
+    const struct gr_term *term = gr_task_is_confirmed(task) ? gr_task_term(node, task) : NULL;
+    if (term == NULL)
+        return options;
+    options.stamp = gr_term_stamp_of(node, term);
+    options.wants_agreed = !gr_term_is_covered(node, term, NULL);
+    options.compares |= !options.anyhow; // execute_reply-3
+    if (command->is_conditional)         // execute-1
+        options.pr = GR_MAX(options.pr, gr_task_majority(node, task));
     return options;
 }
 
@@ -131,18 +140,19 @@ struct gr_scope gr_task_own_scope(struct gr_node *node, const struct gr_task *ta
         return gr_steps_scope(node, arena, &task->command.draft); // folder-4
     struct gr_scope scope = gr_command_scope(&task->command);
     scope.flags = 0;
-    if (task->combined != GR_COMBINED_OTHER) {
-        scope.all |= task->combined == GR_COMBINED_MERGED && !gr_record_is_part(&task->read);
+    if (task->read.combined != GR_COMBINED_OTHER) {
+        scope.all |=
+            task->read.combined == GR_COMBINED_MERGED && !gr_record_is_part(&task->read.record);
         scope.all |= task->reads_whole;
         return scope;
     }
     // execute-6. Its own section could have other elements.
     struct gr_scope asked = {.name = scope.name, .count = scope.count, .type = scope.type};
-    uint32_t count = gr_record_elements(&task->read);
+    uint32_t count = gr_record_elements(&task->read.record);
     if (scope.count == 0 && scope.section == NULL && count > 0)
-        asked.type = (uint8_t)task->read.folder->element[count - 1].type;
+        asked.type = (uint8_t)task->read.record.folder->element[count - 1].type;
     struct gr_scope read = gr_scope_names(
-        arena, &task->read, gr_type_is_collection(asked.type) ? asked.type : GR_TYPE_NONE);
+        arena, &task->read.record, gr_type_is_collection(asked.type) ? asked.type : GR_TYPE_NONE);
     return gr_scope_join(arena, &asked, &read);
 }
 
@@ -173,13 +183,13 @@ struct gr_record gr_task_ownerless_state(struct gr_node *node, const struct gr_t
 struct gr_record gr_task_state(struct gr_node *node, const struct gr_task *task,
     const struct gr_keyop *op, const struct gr_record *own, const struct gr_record *read)
 {
-    struct gr_record seen = task->combined == GR_COMBINED_MERGED && op->scope.section == NULL
+    struct gr_record seen = task->read.combined == GR_COMBINED_MERGED && op->scope.section == NULL
                                 ? gr_record_merge(&node->scratch, own, read) // execute-1
                                 : combine(node, task, &op->scope, own, read);
     gr_floors_cut(node, op->partition, &op->key, &seen);
     // exceptions-2. A read of some pages needs the same context, even if those are the whole key.
     bool reads_pages = op->scope.section != NULL && op->scope.type == GR_TYPE_NONE;
-    if ((gr_record_is_paged(&seen) || reads_pages) && task->combined != GR_COMBINED_OTHER)
+    if ((gr_record_is_paged(&seen) || reads_pages) && task->read.combined != GR_COMBINED_OTHER)
         seen.context = gr_dots_with_own(node, op, &seen.context);
     if (gr_record_is_paged(&seen))
         seen = prove(node, task, op, own, seen);

@@ -5,8 +5,7 @@
 // so wait-die covers groups too. An attempt that waits for its turn has no lock of its own.
 //
 //   group-1  An attempt that declares its keys joins the group that waits for the hottest of them. It
-//       starts a group if attempts have recently competed for that key, or if it has several units. Keys
-//       with shared locks do not count.
+//       starts a group if attempts have recently competed for that key, or if it has several units.
 //   group-2  An attempt's steps run after the attempts before it have asked to commit. That is the serial order.
 //   group-3  No commit is answered before the group's. Each unit gets its own outcome (commit-8), and all
 //       get the later acknowledgements.
@@ -265,7 +264,7 @@ static void add_request(struct gr_node *node, struct attempt *attempt, const str
 
 // ---- joining (group-1) -------------------------------------------------------------------------
 
-// Counts the use of all keys. NULL: none has a slot, or all are shared.
+// Counts the use of all keys. NULL: none has a slot.
 static struct gr_key_usage *find_hottest(struct gr_node *node, const struct gr_request *first)
 {
     const struct gr_declaration *declared = first->transaction.declared;
@@ -273,8 +272,7 @@ static struct gr_key_usage *find_hottest(struct gr_node *node, const struct gr_r
     for (uint32_t i = 0; i < GR_MAX(declared->count, 1U); i++) {
         struct gr_key_usage *usage =
             gr_usage_count(node, declared->count > 0 ? &declared->key[i].key : &first->key);
-        if (usage != NULL && !gr_usage_shares(node, usage) &&
-            (hottest == NULL || usage->heat > hottest->heat))
+        if (usage != NULL && (hottest == NULL || usage->heat > hottest->heat))
             hottest = usage;
     }
     return hottest;
@@ -328,7 +326,7 @@ static bool place(
 {
     const struct gr_transaction_tag *tag = &first->transaction;
     struct gr_key_usage *hottest = find_hottest(node, first);
-    if (hottest != NULL && !gr_instant_reached(node->now, hottest->groups_from)) // usage-4
+    if (hottest != NULL && !gr_instant_reached(node->now, hottest->groups_from)) // usage-2
         return false;
     const struct attempt *rival = hottest != NULL ? find(node, hottest->attempt) : NULL;
     if (rival != NULL || (hottest != NULL && gr_transaction_find(node, hottest->attempt) != NULL))
@@ -370,6 +368,13 @@ void gr_group_request(
     if (declares && tag->declared->units > 1)
         gr_transaction_restart_alone(node, gr_transaction_begin(node, tag));
     gr_transaction_request(node, asker, request);
+}
+
+void gr_solo_timer(struct gr_node *node, struct gr_call *call)
+{
+    struct gr_asker asker;
+    const struct gr_request *next = gr_solo_next(call, &asker);
+    gr_group_request(node, &asker, next);
 }
 
 uint64_t gr_node_group_of(const struct gr_node *node, uint64_t attempt)

@@ -126,7 +126,6 @@ void gr_group_lock_first(struct gr_node *node, struct gr_tx_group *group, uint64
     group->tag.number = gr_node_id(node) | (uint64_t)1
                                                << 63; // the host numbers its attempts from 1
     struct gr_transaction *tx = gr_transaction_begin(node, &group->tag);
-    tx->shares = true;
     tx->units = group->units;
     load(node, group, key, key->scope);
 }

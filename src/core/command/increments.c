@@ -143,11 +143,12 @@ static bool may_combine(const struct gr_node *node, const struct gr_command *com
 }
 
 // increments-1.
-static bool joins(const struct group *group, const struct gr_request *request)
+static bool joins(const struct group *group, const struct gr_command *command)
 {
-    const struct gr_request *first = &group->first.request;
-    return gr_key_equal(&first->key, &request->key) && first->r == request->r &&
-           first->w == request->w && first->scope.count == request->scope.count &&
+    const struct gr_request *first = &group->first.request, *request = &command->request;
+    return group->first.mode == command->mode && gr_key_equal(&first->key, &request->key) &&
+           first->r == request->r && first->w == request->w &&
+           first->scope.count == request->scope.count &&
            (first->scope.count == 0 ||
                gr_bytes_equal(first->scope.name[0], request->scope.name[0])) &&
            (first->amount < 0) == (request->amount < 0) &&
@@ -161,7 +162,7 @@ static struct group *group_for(struct gr_node *node, const struct gr_command *co
     if (latch == NULL || (latch->pending.count == 0 && !latch->is_agreeing))
         return NULL;
     for (struct gr_list_node *at = node->open_increments.first; at != NULL; at = at->after)
-        if (joins(GR_CONTAINER(at, struct group, link), &command->request))
+        if (joins(GR_CONTAINER(at, struct group, link), command))
             return GR_CONTAINER(at, struct group, link);
     if (node->open_increments.count == OPEN_MAX)
         return NULL;

@@ -23,13 +23,14 @@ void gr_kept_value_grant(struct gr_node *node, struct gr_lock *lock,
         grant->state = gr_record_merge(&node->scratch, &grant->state, &lock->kept);
     } else if (lock->kept.count == 0 && is_one_string(&grant->state) && // kept_value-1
                grant->state.sibling->value.size >= node->config.kept_value_min && lock->exclusive &&
-               !lock->is_shared && lock->owner.member != node->config.self &&
+               lock->owner.member != node->config.self &&
                node->config.spoken >= GR_SPOKEN_KEPT_VALUE) {
         lock->kept = gr_record_copy(&lock->arena, &grant->state, false);
         node->memory += lock->arena.bytes;
     }
     grant->keeps_value = lock->kept.count > 0 && is_one_string(&grant->state) &&
                          gr_dot_equal(&grant->state.sibling->dot, &lock->kept.sibling->dot);
+    grant->kept_bytes = grant->keeps_value ? (uint32_t)lock->kept.sibling->value.size : 0;
     if (grant->keeps_value && command->ignores_string)
         grant->state = gr_record_copy(&node->scratch, &grant->state, true);
 }

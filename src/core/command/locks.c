@@ -6,8 +6,9 @@
 //   locks-1  A transaction of another node loses its locks when that node becomes unreachable. This
 //       node also asks once per failover_timeout whether the transaction still exists, because an
 //       UNLOCK can be lost, and a lock can be granted after its requester has given up.
-//   locks-2  An exclusive lock is void once the partition's clock has been reset. The transaction's
-//       copy of this node's share could not be continued safely (count-4).
+//   locks-2  A lock ends with its term. A grant names the term and the holder, so a transaction notices if it has lost an
+//       earlier lock in that partition. A lock of a replica is also void once the partition's clock has been reset. The transaction's
+//       copy of this node's share could not be continued safely (dots-4).
 //   locks-3  A lock stays valid when this node's actor changes. Its commit may add to a share of the
 //       earlier actor, so that actor is not reported as done before the lock ends (horizon-2).
 //   locks-4  A transaction of an overdue node (health-5) loses its locks if a writer or a claim waits for one of them.
@@ -57,11 +58,9 @@ static void check_later(struct gr_node *node, struct holder *holder)
 }
 
 void gr_locks_grant(struct gr_node *node, struct gr_latch *latch, const struct gr_lock_owner *owner,
-    bool exclusive, bool is_shared)
+    bool exclusive, uint64_t term)
 {
-    gr_assert(latch->holder != NULL && owner->transaction != 0);
-    if (latch->lock != NULL)
-        gr_probe(&node->probes, GR_PROBE_LOCK_SHARED);
+    gr_assert(latch->holder != NULL && latch->lock == NULL && owner->transaction != 0);
     struct holder *holder = find(node, owner);
     if (holder == NULL) {
         holder = gr_call_new(node, GR_CALL_LOCK_HOLDER, sizeof *holder, &(struct gr_asker){0},
@@ -74,28 +73,30 @@ void gr_locks_grant(struct gr_node *node, struct gr_latch *latch, const struct g
     struct gr_lock *lock = gr_hook_memory(NULL, sizeof *lock);
     *lock = (struct gr_lock){.owner = *owner,
         .exclusive = exclusive,
-        .is_shared = is_shared,
+        .term = term,
+        .holder = holder->call.id,
         .latch = latch,
         .actor = node->config.actor,
         .damages = partition_of(node, &latch->key)->damages};
-    gr_lock_attach(node, lock);
+    latch->lock = lock;
     gr_list_append(&holder->locks, &lock->link);
     node->memory += bytes_of(lock);
     node->stats.locks++;
     partition_of(node, &latch->key)->coordination.locks++;
+    partition_of(node, &latch->key)->coordination.term_locks += term != 0;
 }
 
 // Takes the lock from its holder. The holder is freed with its last lock.
 static void detach(struct gr_node *node, struct holder *holder, struct gr_lock *lock)
 {
-    gr_lock_detach(node, lock);
+    lock->latch->lock = NULL;
     gr_list_remove(&holder->locks, &lock->link);
     node->memory -= bytes_of(lock) + lock->arena.bytes;
     gr_arena_deinit(&lock->arena);
     node->stats.locks--;
     struct gr_coordination *coordination = &partition_of(node, &lock->latch->key)->coordination;
     coordination->locks--;
-    coordination->strict_locks -= lock->term != 0;
+    coordination->term_locks -= lock->term != 0;
     if (gr_actor_compare(lock->actor, node->config.actor) != 0) {
         gr_assert(node->horizon.locks > 0); // locks-3
         node->horizon.locks--;
@@ -119,7 +120,7 @@ static struct gr_lock *owned(
     struct gr_node *node, const struct gr_key *key, const struct gr_lock_owner *owner)
 {
     const struct gr_latch *latch = gr_latch_find(node, key);
-    return latch != NULL ? gr_lock_of(node, latch, owner) : NULL;
+    return latch != NULL ? gr_lock_of(latch, owner) : NULL;
 }
 
 struct gr_lock *gr_locks_find(
@@ -192,5 +193,4 @@ void gr_locks_deinit(struct gr_node *node)
     }
     gr_assert(node->stats.locks == 0);
     gr_map_deinit(holders);
-    gr_map_deinit(&node->shared_locks);
 }

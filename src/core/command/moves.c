@@ -102,7 +102,7 @@ void gr_moves_note(struct gr_node *node, struct gr_transaction *tx, struct gr_us
         end_unit(own);
     own->unit = request->transaction.unit;
     own->has_changes = true;
-    if (roles == 0)
+    if (roles == 0 || gr_bucket_is_hidden(request->key.bucket))
         return;
     own->has_several |= own->roles != 0 && own->last_hash != request->key.hash;
     own->last_hash = request->key.hash;

@@ -1,6 +1,6 @@
 // Takes a command from the node that received it to the key's coordinator (§4.5).
 //
-//   route-1  The coordinator is the first reachable voter of the key's preference list that is not
+//   route-1  A command is offered to the first reachable voter of the key's preference list that is not
 //       starting or draining. If the cluster's W is `local`, voters at this node's site come first.
 //   route-2  A command goes to another node only if it was never sent, was refused, or writes
 //       nothing. If a command that may write gets no reply, its outcome is INDETERMINATE.
@@ -27,12 +27,9 @@
 //       is full too, because fallback nodes could otherwise take its additions.
 //   route-10  A demoted voter comes after the healthy ones (health-3). If a command that it already has times out in
 //       its queue, the next voter gets the whole timeout.
-//   route-11  A coordinator refuses a command if a rival has declined its claim (claim-8). For a while, both
-//       then choose that rival first. If all voters have refused, they are tried again with claims that no
-//       rival may decline.
-//   route-12  A command on a strict key is never coordinated without a replica. strict_search.c says when the voters
-//       are tried again.
-//   route-13  The lock request of a transaction that has failed gets no further time and no further coordinator. It
+//   route-11  A command first looks for the holder of its term (search.c). Only a merged one can then fall back to
+//       the first voter that takes it without a term, or to route-4. Under claims, every command does that.
+//   route-12  The lock request of a transaction that has failed gets no further time and no further coordinator. It
 //       would delay other commands, and could cause an election. locks-1 covers a late grant.
 //
 //   choose -> UNSENT -the peer has answered recently (reach-3)-> SENT -result-> answered
@@ -48,8 +45,9 @@ struct route {
     struct gr_command command;
     struct gr_list_node link; // in node->unsent
     enum { IDLE, UNSENT, SENT } state;
-    bool pinned;       // route-5
-    bool was_declined; // route-11
+    bool pinned;         // route-5
+    bool is_conditional; // wherever a majority agrees (classes-1)
+    bool was_declined;   // claim-8
     uint16_t target;
     struct gr_instant chosen;        // when `target` was
     struct gr_instant sent;          // to it
@@ -58,7 +56,7 @@ struct route {
     uint16_t tried[GR_REPLICAS_MAX];
     uint8_t tried_count;
     gr_request_starter *if_paged;
-    struct gr_strict_search search;
+    struct gr_search search;
 };
 
 static void send_to_target(struct gr_node *node, struct route *route);
@@ -75,7 +73,7 @@ static bool is_candidate(const struct gr_node *node, const struct route *route, 
     return gr_reach_is_reachable(node, member) && !node->peer[member].draining;
 }
 
-// route-1, route-10, route-11. The first voter of the lowest rank is chosen.
+// route-1, route-10, claim-8. The first voter of the lowest rank is chosen.
 static int rank_of(const struct gr_node *node, uint32_t partition, uint16_t voter)
 {
     const struct gr_coordination *coordination = &node->partition[partition].coordination;
@@ -109,17 +107,6 @@ int gr_route_coordinator(const struct gr_node *node, const struct gr_key *key)
     return choose(node, key, NULL);
 }
 
-bool gr_route_refuses(struct gr_node *node, enum gr_err refusal, const struct gr_decision *decision)
-{
-    if (refusal == GR_OK || !decision->result.written)
-        return false;
-    const struct gr_request *request = decision->request;
-    bool adds_sibling = request->verb == GR_VERB_RESTORE && request->transaction.number != 0 &&
-                        request->restore.count > 1;
-    return request->verb == GR_VERB_ADD || adds_sibling ||
-           (refusal == GR_ERR_NO_SPACE && gr_replica_lacks_space(node, &decision->delta, NULL));
-}
-
 static void set_state(struct gr_node *node, struct route *route, unsigned state)
 {
     if (route->state == UNSENT)
@@ -147,6 +134,7 @@ static void finish(struct gr_node *node, struct route *route, const struct gr_re
         grant = *result->grant;
         grant.pen.canary = node->config.canary;
         grant.coordinator = route->target;
+        grant.mode = route->command.mode;
         grant.local = route->command.local;
         bool is_refused = route->command.local || route->command.accepts_full || route->pinned;
         grant.refusal = is_refused ? route->command.refusal : GR_OK;
@@ -171,37 +159,76 @@ static void fail(
 static bool suits_full_owner(const struct gr_node *node, const struct gr_command *command)
 {
     return command->refusal == GR_ERR_NO_SPACE &&
-           (command->kind == GR_COMMAND_LOCK ? node->low_space
-                                             : !gr_decide_only_adds(&command->request));
+           (command->is_conditional ||
+               (command->kind == GR_COMMAND_LOCK ? node->low_space
+                                                 : !gr_decide_only_adds(&command->request)));
+}
+
+static bool seeks_term(const struct route *route)
+{
+    return route->command.mode >= GR_MODE_ORDERED;
+}
+
+// route-11. Patterns and the switchover can change while a command is repeated.
+static void set_mode(const struct gr_node *node, struct route *route)
+{
+    struct gr_command *command = &route->command;
+    command->mode = gr_mode_of(node, command);
+    command->is_conditional = command->mode == GR_MODE_STRICT ||
+                              (command->mode == GR_MODE_AGREED && route->is_conditional);
+}
+
+// GR_ROUTE_ANY: all voters have been tried.
+static int choose_next(const struct gr_node *node, const struct route *route)
+{
+    const struct gr_command *command = &route->command;
+    if (route->tried_count == GR_REPLICAS_MAX)
+        return GR_ROUTE_ANY;
+    if (!seeks_term(route))
+        return choose(node, &command->request.key, route);
+    if (route->tried_count > 0 && gr_search_is_overdue(node, &route->search, &route->call, command))
+        return GR_ROUTE_ANY;
+    int next = gr_search_hint(node, command);
+    bool has_hint = next >= 0 && is_candidate(node, route, (uint16_t)next);
+    next = has_hint ? next : choose(node, &command->request.key, route);
+    // Another site has a term of its own (election-7).
+    bool leaves_site = next != GR_ROUTE_ANY && command->mode == GR_MODE_ORDERED &&
+                       node->config.w == GR_QUORUM_LOCAL && node->peer[next].far;
+    return leaves_site && route->search.has_hope ? GR_ROUTE_ANY : next;
+}
+
+// route-7, route-10, route-11.
+static void extend(const struct gr_node *node, struct route *route)
+{
+    struct gr_call *call = &route->call;
+    call->deadline.ns = GR_MIN(node->now.ns + call->timeout.ns, gr_call_end(call).ns);
+}
+
+// route-11. All voters have refused the term. True: the command falls back. Otherwise it pauses, or has failed.
+static bool falls_back(struct gr_node *node, struct route *route)
+{
+    struct gr_command *command = &route->command;
+    struct gr_instant at;
+    enum gr_err err = gr_search_again(node, &route->search, &route->call, command, &at);
+    route->tried_count = 0;
+    route->target = node->config.self; // No peer concerns it during the pause.
+    if (err == GR_OK) {
+        gr_timer_set(&node->timers, &route->call.timer, at);
+        return false;
+    }
+    if (command->is_conditional) {
+        fail(node, route, GR_REJECTED, err);
+        return false;
+    }
+    gr_probe(&node->probes, GR_PROBE_COMMAND_WITHOUT_TERM);
+    command->mode = GR_MODE_FALLBACK;
+    command->accepts_full = false;
+    if (!route->call.asker.timed)
+        extend(node, route);
+    return true;
 }
 
 // route-12.
-static void next_strict_target(struct gr_node *node, struct route *route)
-{
-    struct gr_command *command = &route->command;
-    int leader = gr_strict_search_hint(node, command);
-    bool has_hint = leader >= 0 && is_candidate(node, route, (uint16_t)leader);
-    int next = route->tried_count == GR_REPLICAS_MAX ? GR_ROUTE_ANY
-               : has_hint                            ? leader
-                                                     : choose(node, &command->request.key, route);
-    if (next != GR_ROUTE_ANY) {
-        route->target = route->tried[route->tried_count++] = (uint16_t)next;
-        route->chosen = node->now;
-        gr_strict_search_aim(node, &route->search, command);
-        send_to_target(node, route);
-        return;
-    }
-    struct gr_instant at;
-    enum gr_err err = gr_strict_search_again(node, &route->search, &route->call, command, &at);
-    route->tried_count = 0;
-    route->target = node->config.self; // No peer concerns it during the pause.
-    if (err != GR_OK)
-        fail(node, route, GR_REJECTED, err);
-    else
-        gr_timer_set(&node->timers, &route->call.timer, at);
-}
-
-// route-13.
 static bool is_needed(struct gr_node *node, const struct route *route)
 {
     return route->command.kind != GR_COMMAND_LOCK || route->command.peeks ||
@@ -216,26 +243,27 @@ static void next_target(struct gr_node *node, struct route *route)
         fail(node, route, GR_REJECTED, GR_ERR_RESTART);
         return;
     }
-    if (route->command.linearizable) {
-        next_strict_target(node, route);
-        return;
-    }
-    int next = route->tried_count == GR_REPLICAS_MAX
-                   ? GR_ROUTE_ANY
-                   : choose(node, &route->command.request.key, route);
+    int next = choose_next(node, route);
     if (route->tried_count > 0)
         gr_probe(&node->probes, GR_PROBE_COMMAND_FAILOVER);
     if (next == GR_ROUTE_ANY && route->was_declined && !route->command.insists) {
-        route->command.insists = true; // route-11
+        route->command.insists = true; // claim-8
         route->tried_count = 0;
-        next = choose(node, &route->command.request.key, route);
+        next = choose_next(node, route);
     }
     if (next == GR_ROUTE_ANY && !route->command.accepts_full &&
         suits_full_owner(node, &route->command)) {
         route->command.accepts_full = true;
         route->tried_count = 0;
-        next = choose(node, &route->command.request.key, route);
+        next = choose_next(node, route);
     }
+    if (next == GR_ROUTE_ANY && seeks_term(route)) {
+        if (falls_back(node, route))
+            next_target(node, route);
+        return;
+    }
+    if (seeks_term(route))
+        gr_search_aim(node, &route->search, &route->command);
     if (next == GR_ROUTE_ANY) { // route-4
         gr_probe(&node->probes, GR_PROBE_COMMAND_OWNERLESS);
         route->command.local = true;
@@ -266,18 +294,24 @@ static bool send_command(struct gr_node *node, struct route *route)
         .deadline_ms = gr_node_remaining_ms(node, gr_call_end(&route->call)),
         .key = command->request.key,
         .command = command};
+    uint32_t partition = gr_ring_partition(node->ring, message.key.slot);
     struct gr_record own;
     struct gr_scope scope = gr_command_scope(command);
-    if (command->kind != GR_COMMAND_COMMIT && command->request.r == 2 && !command->linearizable &&
-        !gr_unverified(node, gr_ring_partition(node->ring, message.key.slot)) &&
-        gr_replica_glance(node, &message.key, &scope, true, &own))
-        command->replica = &own; // route-6
-    if (command->kind == GR_COMMAND_RUN && !command->linearizable)
+    if (command->kind != GR_COMMAND_COMMIT && command->request.r == 2 &&
+        command->mode != GR_MODE_STRICT && !gr_unverified(node, partition) &&
+        gr_replica_glance(node, &message.key, &scope, true, &own)) { // route-6
+        command->replica = &own;
+        command->stamp = command->mode == GR_MODE_AGREED ? node->partition[partition].stamp : 0;
+    }
+    if (command->kind == GR_COMMAND_RUN && command->mode != GR_MODE_STRICT)
         command->request.sent = gr_node_hybrid(node, 0);
     route->gives_up_from = gr_abandoned_from(node, &command->request);
+    if (node->config.spoken < GR_SPOKEN_TERMS)
+        command->request.ttl_from.ms = 0;
     bool sent = gr_node_send(node, route->target, &message);
     command->request.sent = 0;
     command->replica = NULL;
+    command->stamp = 0;
     return sent;
 }
 
@@ -317,7 +351,7 @@ void gr_route_resume(struct gr_node *node)
         send_to_target(node, GR_CONTAINER(node->unsent.first, struct route, link));
 }
 
-void gr_route_start(struct gr_node *node, const struct gr_asker *asker,
+uint64_t gr_route_start(struct gr_node *node, const struct gr_asker *asker,
     const struct gr_command *command, int at, gr_request_starter *if_paged)
 {
     const struct gr_key *key = &command->request.key;
@@ -331,24 +365,29 @@ void gr_route_start(struct gr_node *node, const struct gr_asker *asker,
         err = GR_ERR_BUSY;
     if (err != GR_OK) {
         gr_asker_refuse(node, asker, err);
-        return;
+        return 0;
     }
     // The coordinator may wait one timeout for the lock, and another for the write.
     struct gr_span timeout = {2 * node->config.write_timeout.ns + node->config.failover_timeout.ns};
     struct route *route = gr_call_new(node, GR_CALL_ROUTE, sizeof *route, asker,
         asker->timed ? command->request.timeout : timeout);
+    uint64_t id = route->call.id;
     route->if_paged = if_paged;
     gr_command_copy(&route->call.arena, command, &route->command);
     gr_call_account(node, &route->call);
     if (at == GR_ROUTE_ANY) {
-        route->command.linearizable = gr_patterns_state(&node->patterns, key) == GR_PATTERN_STRICT;
+        route->is_conditional =
+            command->is_conditional ||
+            (command->kind == GR_COMMAND_RUN && gr_class_is_conditional(&command->request));
+        set_mode(node, route);
         next_target(node, route);
-        return;
+        return id;
     }
     route->pinned = true;
     route->target = (uint16_t)at;
     route->chosen = node->now;
     send_to_target(node, route);
+    return id;
 }
 
 // ---- outcomes --------------------------------------------------------------------------------
@@ -369,8 +408,8 @@ static bool is_unfit(const struct gr_result *result)
 {
     enum gr_err err = result->err;
     enum gr_err_class class = gr_err_info(err)->class;
-    return err == GR_ERR_LOADING || err == GR_ERR_NOT_OWNER || err == GR_ERR_QUORUM ||
-           err == GR_ERR_STALLED || err == GR_ERR_UNREACHABLE ||
+    return err == GR_ERR_NOT_COORDINATOR || err == GR_ERR_LOADING || err == GR_ERR_NOT_OWNER ||
+           err == GR_ERR_QUORUM || err == GR_ERR_STALLED || err == GR_ERR_UNREACHABLE ||
            (err == GR_ERR_READ_QUORUM && result->timeout.ns == 0) || class == GR_CLASS_OURS ||
            class == GR_CLASS_CORRUPTION;
 }
@@ -389,15 +428,10 @@ static bool is_too_slow(
 static bool is_stuck_at_demoted(
     const struct gr_node *node, const struct route *route, const struct gr_result *result)
 {
-    return result->err == GR_ERR_TIMEOUT && gr_health_is_demoted(node, route->target) &&
-           !route->pinned && !route->call.asker.timed;
-}
-
-// route-7, route-10.
-static void extend(const struct gr_node *node, struct route *route)
-{
-    struct gr_call *call = &route->call;
-    call->deadline.ns = GR_MIN(node->now.ns + call->timeout.ns, gr_call_end(call).ns);
+    bool has_timed_out = result->err == GR_ERR_TIMEOUT ||
+                         (result->err == GR_ERR_KEY_LOCKED && route->command.is_conditional);
+    return has_timed_out && gr_health_is_demoted(node, route->target) && !route->pinned &&
+           !route->call.asker.timed;
 }
 
 // route-4, route-9. An owner's full disk decides how this command runs, whatever later voters say.
@@ -405,6 +439,22 @@ static bool needs_refusal(const struct gr_node *node, const struct gr_command *c
 {
     return command->refusal == GR_ERR_NO_SPACE &&
            (node->low_space || command->request.verb != GR_VERB_ADD);
+}
+
+// The refusal leaves the command to another voter.
+static bool is_passed_on(
+    const struct gr_node *node, const struct route *route, const struct gr_result *result)
+{
+    const struct gr_command *command = &route->command;
+    enum gr_err err = result->err;
+    if (result->outcome != GR_REJECTED || command->local)
+        return false;
+    if (err == GR_ERR_NO_SPACE &&
+        (route->pinned ? command->parts > 0 : command->is_conditional && result->disk_full))
+        return false; // execute_reply-2
+    return is_unfit(result) ||
+           (seeks_term(route) && (err == GR_ERR_STRICT_QUORUM || err == GR_ERR_STRICT_LOST)) ||
+           is_too_slow(node, route, result) || is_stuck_at_demoted(node, route, result);
 }
 
 void gr_route_on_result(
@@ -425,29 +475,24 @@ void gr_route_on_result(
         set_state(node, route, IDLE);
         gr_timer_set(
             &node->timers, &call->timer, gr_instant_after(node->now, gr_span_ms(RETRY_MS)));
-    } else if (route->command.linearizable) {
-        bool goes_on = !route->pinned && gr_strict_search_goes_on(
-                                             node, &route->search, &route->command, peer, result);
-        if (goes_on ||
-            (route->pinned && refused && is_unfit(result) && result->err != GR_ERR_NO_SPACE))
-            next_target(node, route);
-        else
-            finish(node, route, result);
-    } else if (refused && !route->command.local &&
-               (is_unfit(result) || is_too_slow(node, route, result) ||
-                   is_stuck_at_demoted(node, route, result))) {
+    } else if (is_passed_on(node, route, result)) {
+        if (seeks_term(route) && !route->pinned)
+            gr_search_note_refusal(node, &route->search, &route->command, peer, result);
         if (gr_err_info(result->err)->class == GR_CLASS_OURS) // route-4
             route->command.refusal = result->err;
         else if ((result->err == GR_ERR_NOT_OWNER || result->err == GR_ERR_LOADING) &&
                  !needs_refusal(node, &route->command))
             route->command.refusal = GR_OK;
-        route->was_declined |= result->err == GR_ERR_UNREACHABLE;
+        route->was_declined |=
+            route->command.mode == GR_MODE_CLAIM && result->err == GR_ERR_UNREACHABLE;
         if (is_too_slow(node, route, result) || is_stuck_at_demoted(node, route, result))
             extend(node, route);
         if (result->err == GR_ERR_STALLED || is_too_slow(node, route, result))
             route->command.fails_over = true; // claim-5
         next_target(node, route);
     } else {
+        if (seeks_term(route))
+            gr_search_note_result(node, &route->search, &route->command, peer, result);
         finish(node, route, result);
     }
 }
@@ -483,7 +528,9 @@ void gr_route_timer(struct gr_node *node, struct gr_call *call)
 {
     struct route *route = (struct route *)call;
     if (route->state == IDLE) {
-        bool is_paused = route->command.linearizable && !route->pinned && route->tried_count == 0;
+        bool is_paused = seeks_term(route) && !route->pinned && route->tried_count == 0;
+        if (route->command.mode == GR_MODE_CLAIM && !route->pinned && !route->command.local)
+            set_mode(node, route);
         (is_paused ? next_target : send_to_target)(node, route);
         return;
     }

@@ -5,51 +5,53 @@
 //
 //   solo-1  The result is sent after the commit. If the commit fails, its outcome is the command's.
 //   solo-2  An attempt that has lost its lock has written nothing, and is repeated ATTEMPTS_MAX times.
+//   solo-3  An agreed write keeps its key for a whole round (delivery-3). Once three conditional commands on a key
+//       overlap, the next ones therefore share a group. If that is dissolved, each goes to the coordinator alone.
+//       A command dissolves it if its relative TTL is outdated by the wait (doubted.c).
 //
-//   STEPS -a pop has more-> STEPS -> ENDS -> answered, or the increment starts (update-3)
+//   STEPS -a pop has more-> STEPS -> ENDS -> answered
 //     ^-------------restart-----------'
 //
 // A transaction must not be entered from its own result, so every request starts from the timer.
 //
 // Owns: the request and its result, in the call's arena.
-#include "core/command/command.h"
+#include "core/command/transaction.h"
 
-enum { ATTEMPTS_MAX = 3 };
+enum { ATTEMPTS_MAX = 3, OVERLAPS_MIN = 2 };
 
 struct solo {
     struct gr_call call;
     struct gr_request command; // the client's
-    bool clears_first;
-    struct gr_record ttl;   // update-3: as the transaction has read it, if the key had not expired
-    struct gr_request next; // of the transaction
+    struct gr_request next;    // of the transaction
     struct gr_result result;
     struct gr_item *item;
     uint32_t item_capacity;
     uint8_t attempts;
     bool has_result;
+    bool is_grouped; // solo-3
 };
+
+static uint64_t route_alone(
+    struct gr_node *node, const struct gr_asker *asker, const struct gr_request *request)
+{
+    struct gr_command command = {.kind = GR_COMMAND_RUN, .request = *request};
+    command.request.id = gr_node_request_id(node, request->id);
+    return gr_route_start(node, asker, &command, GR_ROUTE_ANY, gr_solo_start);
+}
 
 static void begin_attempt(struct gr_node *node, struct solo *solo)
 {
     gr_assert(solo->attempts < ATTEMPTS_MAX); // solo-2
-    const struct gr_request *command = &solo->command;
-    solo->next = *command;
-    if (solo->clears_first)
-        solo->next = (struct gr_request){.ticket = command->ticket,
-            .op = GR_OP_UPDATE,
-            .verb = GR_VERB_PURGE,
-            .key = command->key,
-            .r = command->r,
-            .w = command->w,
-            .pw = command->pw,
-            .dw = command->dw};
+    solo->next = solo->command;
+    (void)gr_doubted_admits(node, &solo->next); // The transaction waits for the end of a doubt.
+    static const struct gr_declaration one_unit = {.units = 1};
     // The host numbers its own transactions from 1.
     solo->next.transaction =
         (struct gr_transaction_tag){.number = gr_node_id(node) | (uint64_t)1 << 63,
             .age = gr_hybrid_from(node->wall),
-            .time = node->wall};
+            .time = node->wall,
+            .declared = solo->is_grouped ? &one_unit : NULL};
     solo->has_result = false;
-    solo->ttl = GR_RECORD_NOTHING;
     solo->attempts++;
     gr_timer_set(&node->timers, &solo->call.timer, node->now);
 }
@@ -86,12 +88,12 @@ static void keep_result(struct solo *solo, const struct gr_result *step)
 static void on_step(struct gr_node *node, struct solo *solo, const struct gr_result *step)
 {
     struct gr_request *next = &solo->next;
+    static const struct gr_result restart = {
+        .outcome = GR_REJECTED, .err = GR_ERR_RESTART, .aborted = true};
+    if (solo->is_grouped && next->ttl_from.ms != 0 &&
+        gr_span_ms(node->wall.ms - next->ttl_from.ms).ns > node->config.failover_timeout.ns)
+        step = &restart; // solo-3
     keep_result(solo, step);
-    if (solo->clears_first && step->merged != NULL) {
-        struct gr_record ttl =
-            gr_change_restate(&node->scratch, step->merged, &(struct gr_scope){0});
-        solo->ttl = gr_record_copy(&solo->call.arena, &ttl, false);
-    }
     if (step->err == GR_OK && step->more != NULL) {
         next->scope.section = gr_section_copy(&solo->call.arena, step->more);
         next->limit -= next->limit > 0 ? (uint32_t)step->integer : 0;
@@ -108,6 +110,11 @@ static void on_step(struct gr_node *node, struct solo *solo, const struct gr_res
 static void on_end(struct gr_node *node, struct solo *solo, const struct gr_result *end)
 {
     struct gr_result result = end->err != GR_OK ? *end : solo->result;
+    if (result.err == GR_ERR_RESTART && solo->is_grouped) {
+        (void)route_alone(node, &solo->call.asker, &solo->command);
+        gr_call_free(node, &solo->call);
+        return;
+    }
     if (result.err == GR_ERR_RESTART && solo->attempts < ATTEMPTS_MAX) {
         begin_attempt(node, solo);
         return;
@@ -120,12 +127,7 @@ static void on_end(struct gr_node *node, struct solo *solo, const struct gr_resu
     if (result.err == GR_ERR_PARTIAL_COMMIT)
         result.err = GR_ERR_PARTIAL_DELETE;
     result.aborted = false;
-    if (solo->clears_first && result.outcome == GR_INDETERMINATE) // only expired data was concerned
-        result = (struct gr_result){.outcome = GR_REJECTED, .err = GR_ERR_PAGED, .now = node->wall};
-    if (solo->clears_first && result.err == GR_OK)
-        gr_update_again(node, &solo->call.asker, &solo->command, &solo->ttl);
-    else
-        gr_asker_tell(node, &solo->call.asker, &result, true);
+    gr_asker_tell(node, &solo->call.asker, &result, true);
     gr_call_free(node, &solo->call);
 }
 
@@ -141,21 +143,20 @@ static void on_result(struct gr_node *node, const struct gr_asker *asker,
         on_end(node, solo, result);
 }
 
-void gr_solo_timer(struct gr_node *node, struct gr_call *call)
+const struct gr_request *gr_solo_next(const struct gr_call *call, struct gr_asker *ret_asker)
 {
-    struct gr_asker asker = {
+    *ret_asker = (struct gr_asker){
         .kind = GR_ASKER_HERE, .told = on_result, .call = call->id, .ticket = call->asker.ticket};
-    gr_transaction_request(node, &asker, &((struct solo *)call)->next);
+    return &((const struct solo *)call)->next;
 }
 
 static void start(struct gr_node *node, const struct gr_asker *asker,
-    const struct gr_request *request, bool clears_first)
+    const struct gr_request *request, bool is_grouped)
 {
-    gr_probe(&node->probes, GR_PROBE_COMMAND_SOLO);
     struct solo *solo =
         gr_call_new(node, GR_CALL_SOLO, sizeof *solo, asker, node->config.write_timeout);
     solo->command = gr_request_copy(&solo->call.arena, request);
-    solo->clears_first = clears_first;
+    solo->is_grouped = is_grouped;
     gr_call_account(node, &solo->call);
     begin_attempt(node, solo);
 }
@@ -163,11 +164,38 @@ static void start(struct gr_node *node, const struct gr_asker *asker,
 void gr_solo_start(
     struct gr_node *node, const struct gr_asker *asker, const struct gr_request *request)
 {
+    gr_probe(&node->probes, GR_PROBE_COMMAND_SOLO);
     start(node, asker, request, false);
 }
 
-void gr_solo_clear_first(
+// solo-3. A group has the bucket's quorums and no deadline.
+static bool may_share(
+    const struct gr_node *node, const struct gr_asker *asker, const struct gr_request *request)
+{
+    return gr_class_is_conditional(request) && request->verb != GR_VERB_MARK && !asker->timed &&
+           node->config.groups_commands && request->r == node->config.r &&
+           request->w == node->config.w && request->dw == 0 &&
+           gr_node_has_room(node, gr_request_bytes(request)) &&
+           gr_mode_of(node, &(struct gr_command){.request = *request}) == GR_MODE_AGREED;
+}
+
+void gr_solo_route(
     struct gr_node *node, const struct gr_asker *asker, const struct gr_request *request)
 {
-    start(node, asker, request, true);
+    struct gr_key_usage *usage =
+        may_share(node, asker, request) ? gr_usage_count(node, &request->key) : NULL;
+    if (usage != NULL) {
+        bool overlaps = gr_call_find(node, GR_CALL_ROUTE, usage->command) != NULL;
+        usage->overlaps = overlaps ? (uint8_t)GR_MIN(usage->overlaps + 1, OVERLAPS_MIN) : 0;
+        if (usage->overlaps == OVERLAPS_MIN)
+            gr_usage_note_contention(node, usage);
+        if (!gr_instant_reached(node->now, usage->contended_until) &&
+            gr_instant_reached(node->now, usage->groups_from)) {
+            start(node, asker, request, true);
+            return;
+        }
+    }
+    uint64_t call = route_alone(node, asker, request);
+    if (usage != NULL)
+        usage->command = call;
 }

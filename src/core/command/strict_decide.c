@@ -1,37 +1,26 @@
 // Adapts the decision of a command (decide.c) to a strict key, which has neither shares nor siblings.
 //
-//   strict_decide-1  An increment writes its sum.
+//   strict_decide-1  Every value of a strict key has an agreed dot, or one below the horizon of the patterns. Those
+//       two entries are therefore the context of a write, and they clear a paged key without a scan.
 //   strict_decide-2  A restore or a copy of a string writes only the last sibling, which is the visible one.
 //   strict_decide-3  A put is refused if its context is not empty and misses a value, which cannot stay as a sibling.
 //
 // Owns: nothing.
 #include "core/command/command.h"
+#include "core/data/pages.h"
 
-// strict_decide-1. The decision has the reply.
-static void write_sum(struct gr_node *node, struct gr_decision *d)
+// strict_decide-1.
+struct gr_record gr_strict_with_context(
+    struct gr_node *node, struct gr_dot chosen, struct gr_record seen)
 {
-    struct gr_request request = *d->request;
-    struct gr_bytes *sum = gr_arena_new(&node->scratch, struct gr_bytes);
-    *sum = d->result.old_value;
-    request.verb = request.scope.count > 0 ? GR_VERB_INSERT : GR_VERB_SET;
-    request.value = request.scope.count > 0 ? gr_bytes(NULL, 0) : *sum;
-    request.values = request.scope.count > 0 ? sum : NULL;
-    request.keep_ttl = request.scope.count == 0;
-    request.nx = request.xx = request.want_old = request.has_metadata = false;
-    request.options = 0;
-    request.limit = 0;
-    request.expires.ms = 0;
-    struct gr_decision write = *d;
-    write.request = &request;
-    write.delta = GR_RECORD_NOTHING;
-    gr_decide(node, &write);
-    d->delta = write.delta;
-    d->excess = write.excess;
-    d->opens = false;
-    d->result.expires = write.result.expires;
-    d->result.written = write.result.written;
-    if (write.result.err != GR_OK)
-        d->result = write.result;
+    struct gr_arena *arena = &node->scratch;
+    struct gr_dot vv[2] = {{GR_HORIZON, gr_patterns_horizon(&node->patterns)}, chosen};
+    struct gr_context context = gr_context_make(arena, vv, 1 + (chosen.counter > 0), NULL, 0);
+    bool covers = true;
+    for (struct gr_siblings all = {.of = &seen}; covers && gr_siblings_next(&all);)
+        covers = gr_context_covers(&context, &all.at->dot);
+    seen.context = covers ? context : gr_context_join(arena, &context, &seen.context);
+    return gr_record_is_paged(&seen) ? gr_change_with_proof(arena, &seen, true) : seen;
 }
 
 // strict_decide-2.
@@ -73,8 +62,6 @@ void gr_strict_decide(struct gr_node *node, struct gr_decision *d)
         return;
     }
     gr_decide(node, d);
-    if (updates && request->verb == GR_VERB_ADD && d->result.written)
-        write_sum(node, d);
     if (!updates) // The client may keep the context.
         d->result.record.context =
             gr_draft_known(&node->scratch, &(struct gr_record){.context = d->seen->context})

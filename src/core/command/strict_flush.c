@@ -2,13 +2,15 @@
 //
 //   strict_flush-1  Commands delete every key that a pattern selects, also if the pattern is off or the key has
 //       expired. A majority of the replicas lists those keys, and has every write that a client has seen (term-3).
-//   strict_flush-2  The flush watermarks follow, for the other keys. They contain no strict dot (flush-5).
+//   strict_flush-2  The flush watermarks follow, for the other keys. Of the agreed dots they contain only those
+//       that were settled before the keys were listed (flush-5). No strict key still has one of them.
 //   strict_flush-3  It is refused while a pattern is closed, and fails if the patterns change meanwhile.
 //
-//   for each bucket: a page of keys -> its deletes -> the next page; then the watermarks
+//   ask each coordinator what is settled; for each bucket: a page of keys -> its deletes -> the next page; then the watermarks
 //
 // Owns: a copy of the patterns, in the call's arena. Limits: about PAGE_KEYS deletes at a time.
 #include "core/command/command.h"
+#include "core/data/bucket.h"
 
 enum { PAGE_KEYS = 256 };
 
@@ -17,7 +19,9 @@ struct flush {
     struct gr_request request;
     struct gr_patterns patterns;
     gr_request_starter *if_paged;
-    uint32_t at; // the first pattern of the bucket
+    uint64_t *settled; // strict_flush-2: by partition; NULL under claims
+    uint32_t asked;    // partitions
+    uint32_t at;       // the first pattern of the bucket
     gr_cursor cursor;
     uint32_t pending; // deletes, and one while they are being started
     bool has_deleted;
@@ -106,9 +110,47 @@ static void on_listed(struct gr_node *node, const struct gr_asker *asker,
     one_done(node, flush);
 }
 
+static void on_settled(struct gr_node *node, const struct gr_asker *asker,
+    const struct gr_result *result, bool settled)
+{
+    (void)settled;
+    struct flush *flush = flush_of(node, asker);
+    flush->settled[asker->ticket] = (uint64_t)result->integer;
+    flush->err = flush->err != GR_OK ? flush->err : result->err;
+    one_done(node, flush);
+}
+
+// strict_flush-2. The key only selects the partition.
+static void ask_coordinators(struct gr_node *node, struct flush *flush)
+{
+    flush->pending = 1;
+    for (uint32_t i = 0; i < PAGE_KEYS && flush->asked < node->ring->partitions; i++) {
+        uint32_t partition = flush->asked++;
+        uint16_t slot = (uint16_t)gr_ring_first_slot(node->ring, partition);
+        struct gr_command command = {
+            .request = {.op = GR_OP_UPDATE,
+                .verb = GR_VERB_MARK,
+                .key = gr_key_in_slot(
+                    &node->scratch, gr_bytes_text(GR_BUCKET_FIRST), gr_bytes_text("flush"), slot),
+                .r = node->ring->n / 2 + 1,
+                .w = node->ring->n / 2 + 1},
+            .peeks = true,
+            .must_agree = true};
+        struct gr_asker asker = {
+            .kind = GR_ASKER_HERE, .told = on_settled, .call = flush->call.id, .ticket = partition};
+        flush->pending++;
+        gr_route_start(node, &asker, &command, GR_ROUTE_ANY, NULL);
+    }
+    one_done(node, flush);
+}
+
 void gr_strict_flush_timer(struct gr_node *node, struct gr_call *call)
 {
     struct flush *flush = (struct flush *)call;
+    if (flush->err == GR_OK && flush->settled != NULL && flush->asked < node->ring->partitions) {
+        ask_coordinators(node, flush);
+        return;
+    }
     struct gr_bytes bucket = flush->request.key.bucket;
     while (flush->at < flush->patterns.count &&
            (flush->cursor >= GR_CURSOR_END || count_alike(flush, 0, flush->at) > 0 ||
@@ -125,7 +167,7 @@ void gr_strict_flush_timer(struct gr_node *node, struct gr_call *call)
         finish(node, flush,
             (struct gr_result){.outcome = GR_REJECTED, .err = flush->err, .now = node->wall});
     } else if (flush->at == flush->patterns.count) { // strict_flush-2
-        gr_flush_start(node, &asker, &flush->request);
+        gr_flush_start(node, &asker, &flush->request, flush->settled);
     } else {
         const struct gr_pattern *pattern = &flush->patterns.entry[flush->at];
         bool is_alone = count_alike(flush, flush->at, flush->patterns.count) == 1;
@@ -156,6 +198,8 @@ bool gr_strict_flush_start(struct gr_node *node, const struct gr_asker *asker,
     struct flush *flush =
         gr_call_new(node, GR_CALL_STRICT_FLUSH, sizeof *flush, asker, node->config.write_timeout);
     flush->if_paged = if_paged;
+    if (gr_node_uses_terms(node))
+        flush->settled = gr_arena_array(&flush->call.arena, uint64_t, node->ring->partitions);
     flush->request = gr_request_copy(&flush->call.arena, request);
     flush->patterns = gr_patterns_copy(&flush->call.arena, &node->patterns);
     gr_call_account(node, &flush->call);

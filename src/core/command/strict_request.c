@@ -3,7 +3,8 @@
 //   strict_request-1  Every read and write is a command at the coordinator. Quorums and freshness are ignored.
 //       A put acts like a SET or a delete of a string.
 //   strict_request-2  A read asks for the key's state like a lock request, and takes no lock. It shows that state at
-//       the coordinator's time (strict_task-2).
+//       the coordinator's time (execute-8). It waits neither for locks nor for the writes of its key, because nobody has seen
+//       a write that the coordinator's replica lacks (term-1, term-3).
 //   strict_request-3  Writes of closed keys are refused.
 //   strict_request-4  A put keeps its context (strict_decide-3). The integer of its result is the number of its write,
 //       which makes the next context.
@@ -111,9 +112,6 @@ bool gr_strict_request_start(struct gr_node *node, const struct gr_asker *asker,
         gr_asker_refuse(node, asker, GR_ERR_STRICT_CLOSED);
     } else if (request->op == GR_OP_GET) {
         start_read(node, asker, request);
-    } else if (request->verb == GR_VERB_ADD &&
-               (request->add == GR_ADD_TICKET || request->once.counter != 0)) {
-        gr_asker_refuse(node, asker, GR_ERR_STRICT_TICKET);
     } else {
         request->id = gr_node_request_id(node, request->id);
         node->stats.puts++;

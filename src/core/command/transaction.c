@@ -25,12 +25,9 @@
 //   transaction-8  Repair and replicated writes ignore locks. A transaction therefore clears a key that it
 //       has read only if every later load shows the same elements. Otherwise it restarts, or the step is
 //       refused. A plain SET that has replaced all elements (put-8) is no reason to refuse.
-//   transaction-9  A read takes a shared lock if the key is rarely written (usage.c). A transaction that
-//       then changes that key restarts, and runs alone: it shares nothing. It also does so before it
-//       would commit early, because it could not restart afterwards.
-//   transaction-10  Commits and lock grants carry the latest value of TIME that their node knows. The host can
+//   transaction-9  Commits and lock grants carry the latest value of TIME that their node knows. The host can
 //       therefore return values that rise in the serial order of a key.
-//   transaction-11  A key that was loaded without a read quorum is loaded again for a step that needs one. If that
+//   transaction-10  A key that was loaded without a read quorum is loaded again for a step that needs one. If that
 //       fails, the next attempt needs the quorum from its first step, and is refused without it.
 //
 // Owns: the waiting steps. Limits: transaction_limits.c, memory_max.
@@ -105,7 +102,7 @@ static void fail(struct gr_transaction *tx, const struct gr_result *refusal)
         tx->failure = (struct gr_result){.outcome = GR_INDETERMINATE, .err = GR_ERR_PARTIAL_COMMIT};
 }
 
-// degraded-6.
+// degraded-6, classes-3.
 static void restart_strictly(struct gr_transaction *tx)
 {
     fail(tx, &(struct gr_result){.outcome = GR_REJECTED, .err = GR_ERR_RESTART, .degraded = true});
@@ -170,8 +167,8 @@ static void on_locked(struct gr_node *node, const struct gr_asker *asker,
     tx->loading--;
     if (grant != NULL) {
         gr_transaction_note_time(node, result->time_us);
-        if (tx->has_strict || grant->term != 0)
-            gr_strict_on_grant(node, tx, key, grant, !key->locked);
+        if (grant->mode != GR_MODE_CLAIM)
+            gr_parts_on_grant(node, tx, key, grant);
         if (grant->keeps_value || !key->locked)
             key->kept = grant->keeps_value ? grant->state.sibling->dot : (struct gr_dot){};
         tx->locked += !key->locked;
@@ -181,6 +178,7 @@ static void on_locked(struct gr_node *node, const struct gr_asker *asker,
         key->refusal = grant->refusal;
         key->is_degraded |= result->degraded;
         key->is_ownerless = grant->is_ownerless;
+        key->lacks_owners = grant->lacks_owners;
         key->replicas_differ |= result->replicas_differ;
         if (!key->in_dirty.in) // the draft may have shares of the earlier pen
             key->pen = grant->pen;
@@ -188,7 +186,7 @@ static void on_locked(struct gr_node *node, const struct gr_asker *asker,
         if (tx->units > 0 && (grant->local || grant->refusal != GR_OK)) // group-4
             gr_transaction_restart_alone(node, tx);
     } else if (result->err == GR_ERR_RESTART && key->was_too_weak && !tx->wrote) {
-        restart_strictly(tx); // transaction-11
+        restart_strictly(tx); // transaction-10
     } else if (result->err == GR_ERR_RESTART) {
         tx->conflict = key->key.hash;
         gr_usage_note_contention(node, gr_usage_find(node, &key->key));
@@ -214,14 +212,22 @@ static void load(struct gr_node *node, struct gr_transaction *tx, struct gr_used
     node->memory -= step->arena.bytes;
     step->scope = gr_scope_copy(&step->arena, scope);
     node->memory += step->arena.bytes;
-    key->anyhow = tx->units == 0 && !tx->tag.is_strict &&
+    key->anyhow = tx->units == 0 && !tx->class.is_conditional && !tx->tag.is_strict &&
                   (gr_decide_only_adds(&step->request) || (key->anyhow && key->in_dirty.in));
     struct gr_command command = gr_transaction_command(tx, key, GR_COMMAND_LOCK);
     command.request.scope = step->scope;
+    command.request.transaction.time = tx->tag.time; // execute-8
     command.has_lock = key->locked;
     command.has_others = tx->locked > 0;
     command.anyhow = key->anyhow;
     command.degraded = gr_transaction_may_degrade(node, tx, &step->request);
+    // classes-3. A group is dissolved instead of waiting for a majority.
+    command.is_conditional =
+        key->locked
+            ? key->mode == GR_MODE_STRICT ||
+                  (key->mode == GR_MODE_AGREED && key->has_majority && tx->class.is_conditional)
+            : tx->units == 0 && (tx->tag.is_strict || tx->class.is_conditional ||
+                                    gr_class_is_conditional(&step->request));
     command.counted = gr_decide_counts(&step->request) && key->exceptions == NULL;
     command.bare = key->copy.skips_values && key->exceptions == NULL;
     command.ignores_string =
@@ -239,15 +245,15 @@ static void load(struct gr_node *node, struct gr_transaction *tx, struct gr_used
 static bool may_change(struct gr_node *node, const struct gr_used_key *key,
     const struct gr_decision *decision, const struct gr_asker *asker, struct gr_result *ret_refusal)
 {
-    if (gr_route_refuses(node, key->refusal, decision)) {
+    if (gr_refusal_applies(node, key->refusal, decision)) {
         *ret_refusal = (struct gr_result){.outcome = GR_REJECTED, .err = key->refusal};
         return false;
     }
-    if (key->term == 0 && gr_dots_are_closed(node, &key->key)) {
+    if (key->mode != GR_MODE_STRICT && gr_dots_are_closed(node, &key->key)) {
         *ret_refusal = (struct gr_result){.outcome = GR_REJECTED, .err = GR_ERR_STRICT_CLOSED};
         return false;
     }
-    if (key->in_dirty.in || key->term != 0)
+    if (key->in_dirty.in || key->mode == GR_MODE_STRICT)
         return true;
     uint32_t partition = gr_ring_partition(node->ring, key->key.slot);
     struct gr_preference list = gr_holder_list(node, partition);
@@ -290,15 +296,9 @@ static bool clears(const struct gr_decision *decision)
            (decision->seen->folder != NULL && !gr_context_empty(&decision->delta.context));
 }
 
-// transaction-9, group-4.
-static bool may_share(struct gr_node *node, const struct gr_transaction *tx,
-    const struct gr_used_key *key, const struct gr_decision *decision)
+// group-4.
+static bool suits_group(const struct gr_transaction *tx, const struct gr_decision *decision)
 {
-    if (key->is_shared && (decision->result.written || clears(decision)) &&
-        GR_RULE(node, SHARED_WRITTEN)) {
-        gr_usage_note_misprediction(node, &key->key);
-        return false;
-    }
     return tx->units == 0 || (decision->excess == GR_OK && decision->result.err != GR_ERR_PAGED &&
                                  !decision->request->last);
 }
@@ -310,9 +310,8 @@ static void finish_step(struct gr_node *node, struct gr_transaction *tx, struct 
     bool changes =
         decision->result.written && may_change(node, key, decision, asker, &decision->result);
     key->was_read |= request->op == GR_OP_GET || request->verb == GR_VERB_MARK;
-    if (asker->kind == GR_ASKER_CLIENT)
-        key->units |= (uint64_t)(changes || key->in_dirty.in) << request->transaction.unit;
-    else if (tx->units == 0)
+    key->units |= (uint64_t)(changes || key->in_dirty.in) << request->transaction.unit;
+    if (asker->kind != GR_ASKER_CLIENT && (tx->units == 0 || request->verb != GR_VERB_LOAD))
         gr_node_emit(node, &(struct gr_effect){.type = GR_EFFECT_SAW,
                                .ticket = request->ticket,
                                .result = &decision->read,
@@ -325,6 +324,8 @@ static void finish_step(struct gr_node *node, struct gr_transaction *tx, struct 
     key->has_removed = false;
     tell(node, tx, request, asker, decision->result); // it borrows from the unchanged copy
     if (changes) {
+        if (request->verb == GR_VERB_ADD && key->term != 0)
+            gr_sums_note_increment(node, tx, key, decision);
         gr_transaction_note_excess(key, decision);
         gr_transaction_change(node, tx, key, request, &decision->delta, decision->opens);
     }
@@ -347,7 +348,7 @@ static enum progress run(struct gr_node *node, struct gr_transaction *tx, struct
     }
     struct gr_wall now = GR_RULE(node, MANY_TIMES) ? tx->tag.time : node->wall; // transaction-2
     if (key->expires.ms != 0 && now.ms >= key->expires.ms)
-        now = gr_strict_time_of_due(node, tx, key);
+        now = gr_parts_time_of_due(node, tx, key);
     struct gr_record seen;
     if (key->exceptions != NULL
             ? !gr_exceptions_are_found(node, key, ret_scope)
@@ -363,12 +364,14 @@ static enum progress run(struct gr_node *node, struct gr_transaction *tx, struct
         .conditional = key->was_read,
         .replicas_differ = key->replicas_differ && gr_decide_removes(request),
         .defers_limit = true};
-    (key->term != 0 ? gr_strict_decide : gr_decide)(node, &decision);
-    if (!gr_transaction_check_degraded(node, tx, key, &decision)) {
+    gr_transaction_describe_read(key, &decision);
+    (key->mode == GR_MODE_STRICT ? gr_strict_decide : gr_decide)(node, &decision);
+    if (!gr_transaction_check_degraded(node, tx, key, &decision) ||
+        !gr_class_note_step(tx, key, &decision)) {
         restart_strictly(tx);
         return WAITS;
     }
-    if (!may_share(node, tx, key, &decision)) {
+    if (!suits_group(tx, &decision)) {
         gr_transaction_restart_alone(node, tx);
         return WAITS;
     }
@@ -535,11 +538,11 @@ static void forget_state(struct gr_node *node, struct gr_transaction *tx, struct
 static void begin_round(struct gr_node *node, struct gr_transaction *tx, enum gr_round round)
 {
     enum gr_err err = gr_moves_are_held(node, tx) ? GR_ERR_RESTART : gr_transaction_check_sizes(tx);
-    if (err == GR_OK && tx->has_strict)
-        err = gr_strict_link_parts(node, tx);
     if (err == GR_OK)
-        gr_commit_begin(node, tx, round);
-    else
+        err = gr_transaction_check_totals(tx);
+    if (err == GR_OK)
+        err = gr_commit_begin(node, tx, round);
+    if (err != GR_OK)
         fail(tx, &(struct gr_result){.outcome = GR_REJECTED, .err = err});
 }
 
@@ -574,6 +577,8 @@ static void go_on(struct gr_node *node, struct gr_transaction *tx)
         bool failed = tx->failure.err != GR_OK;
         if (round == GR_ROUND_RELEASE && !failed)
             gr_transaction_forget_keys(node, tx);
+        if (gr_doubted_holds(node, tx))
+            return;
         run_ready(node, tx);
         if (tx->failure.err != GR_OK)
             fail_steps(node, tx);
@@ -587,7 +592,7 @@ static void go_on(struct gr_node *node, struct gr_transaction *tx)
             return;
         bool is_early =
             tx->wanted != GR_ROUND_NONE || (barrier != NULL && barrier->request.op != GR_OP_COMMIT);
-        if (is_early && tx->shares && !failed) {
+        if (is_early && tx->units > 0 && !failed) { // group-4
             gr_transaction_restart_alone(node, tx);
         } else if (tx->wanted != GR_ROUND_NONE && !failed) {
             begin_round(node, tx, tx->wanted);

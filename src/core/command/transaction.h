@@ -87,7 +87,6 @@ struct gr_used_key {
     size_t weight;            // its part of the transaction's
     uint8_t r, pr, w, pw, dw; // of its first step
     bool locked, loading;
-    bool is_shared; // transaction-9
     // From the grant.
     uint16_t coordinator;
     bool local;
@@ -96,8 +95,12 @@ struct gr_used_key {
     bool replicas_differ; // decide-7
     bool anyhow;          // it was loaded for a command that needs no read quorum
     bool is_cleared;   // by a degraded delete, which may have found nothing to change (degraded-7)
-    bool was_too_weak; // transaction-11
+    bool was_too_weak; // transaction-10
     bool is_degraded, is_ownerless; // a read of the copy was (degraded.c)
+    bool lacks_owners;              // likewise (degraded-2)
+    bool is_replaced;               // degraded-4: by a hint or a step, while no owner has answered
+    bool has_own_total;             // degraded-4: a blind step has incremented it
+    bool has_ttl;                   // after its last change
     bool was_read;                  // a command has replied from this copy (decide-5)
     bool counts;                    // the draft has increments
     bool last;                      // commit-6
@@ -107,11 +110,19 @@ struct gr_used_key {
     size_t write_bytes;
     uint64_t units; // commit-8: those that have used it since its first change, a bit each,
     enum gr_outcome outcome; // and what became of its write
-    // Of a strict key (strict_commit.c).
-    uint64_t term;                   // of its lock; 0: the key is ordinary
-    struct gr_wall granted, expires; // strict_task-2: at the former, it had not expired yet
-    struct gr_used_key *next_part;   // in a circle, during a round; or NULL
-    bool confirms;                   // strict_commit-6: for its circle
+    // With terms (commit_parts.c).
+    enum gr_command_mode mode;
+    uint64_t term;                   // as in the grant
+    uint32_t kept_bytes;             // likewise
+    bool wants_majority;             // A conditional step needs one.
+    bool has_majority;               // All its loads had one.
+    struct gr_wall granted, expires; // commit_parts-5: at the former, it had not expired yet
+    struct gr_counted_row counted;   // sums.c: the row whose increments are still in a share
+    // During a round.
+    struct gr_used_key *next_part; // in a circle; NULL: the key is committed on its own
+    struct gr_used_key *last_part; // NULL unless it is the first of the circle
+    bool confirms;                 // commit_parts-4: for its partition
+    bool follows;                  // commit_parts-2
     uint8_t bytes[];
 };
 
@@ -127,7 +138,7 @@ enum gr_round {
 };
 
 enum gr_round_phase {
-    GR_PHASE_CONFIRMS, // strict_commit-6
+    GR_PHASE_CONFIRMS, // commit_parts-4
     GR_PHASE_WRITES,
     GR_PHASE_WRITES_LAST, // commit-6: the other keys are written
 };
@@ -146,15 +157,31 @@ struct gr_transaction_moves {
     uint64_t last_hash; // of a key with a role
 };
 
+// What classes.c knows of the current unit, and of the whole transaction.
+struct gr_unit_class {
+    uint8_t number;
+    bool has_read;
+    uint32_t changes;                  // apart from TTL updates
+    const struct gr_used_key *changed; // the key of the latest change. It is only compared.
+};
+
+struct gr_transaction_class {
+    struct gr_unit_class unit;
+    bool is_conditional, is_agreed;
+    bool lacks_majority; // A step has used such a key.
+};
+
 struct gr_transaction {
     struct gr_call call; // its id identifies the transaction to coordinators
     struct gr_map_node by_number;
     struct gr_transaction_tag tag;
     uint8_t w; // the cluster's
     bool ended;
-    bool wrote;        // something was written, or may have been
-    bool shares;       // transaction-9: a lock or its commit
-    bool has_strict;   // keys
+    bool wrote;          // something was written, or may have been
+    bool has_strict;     // keys
+    bool has_terms;      // A grant has named one,
+    bool is_unconfirmed; // and one has not confirmed it.
+    struct gr_transaction_class class;
     uint8_t units;     // of its group; 0: it is no group's
     uint64_t conflict; // the hash of the key for which it has lost a conflict
     // degraded-6. A step has used a degraded read; and one that does not fall under degraded-1.
@@ -200,7 +227,7 @@ struct gr_transaction *gr_transaction_find(const struct gr_node *node, uint64_t 
 // Begins an attempt that has had no request.
 struct gr_transaction *gr_transaction_begin(
     struct gr_node *node, const struct gr_transaction_tag *tag);
-// transaction-9. Makes the attempt fail, unless it has failed already.
+// group-4. Makes the attempt fail, unless it has failed already.
 void gr_transaction_restart_alone(struct gr_node *node, struct gr_transaction *tx);
 // NULL if the transaction has not used the key.
 struct gr_used_key *gr_transaction_find_key(
@@ -229,28 +256,23 @@ struct gr_command gr_transaction_command(
 // ---- usage.c ----------------------------------------------------------------------------------
 
 struct gr_key_usage {
-    uint64_t hash; // of the key
-    struct gr_instant shares_from;
+    uint64_t hash;                     // of the key
     struct gr_instant contended_until; // group-1
     struct gr_instant groups_from;
     uint64_t attempt; // group-1: the latest one that has not joined a group
+    uint64_t command; // solo-3: the call of the latest conditional command that ran alone
+    uint8_t overlaps; // how many of those in a row began before the last had ended
     uint32_t heat;
-    uint8_t dissolved; // usage-4
-    uint8_t reads;     // commits in a row that have not written the key
+    uint8_t dissolved; // usage-2
 };
 
 // These return NULL if the key has no slot. The pointer is valid until another key is counted.
 struct gr_key_usage *gr_usage_find(const struct gr_node *node, const struct gr_key *key);
 struct gr_key_usage *gr_usage_count(struct gr_node *node, const struct gr_key *key);
-void gr_usage_note_commit(struct gr_node *node, const struct gr_key *key, bool writes);
-// A transaction has tried to change the key under a shared lock.
-void gr_usage_note_misprediction(struct gr_node *node, const struct gr_key *key);
 // Two transactions have wanted the key at the same time. `usage` may be NULL.
 void gr_usage_note_contention(const struct gr_node *node, struct gr_key_usage *usage);
-// usage-4. A group that has formed for the key with this hash has ended.
+// usage-2. A group that has formed for the key with this hash has ended.
 void gr_usage_note_group(struct gr_node *node, uint64_t hash, bool is_dissolved);
-// True if a read of the key should ask for a shared lock. `usage` may be NULL.
-bool gr_usage_shares(const struct gr_node *node, const struct gr_key_usage *usage);
 
 // ---- transaction_limits.c -------------------------------------------------------------------
 
@@ -278,6 +300,10 @@ bool gr_transaction_may_degrade(
 // degraded-6. The step must not write, because of the transaction's degraded reads.
 bool gr_transaction_bars_write(
     const struct gr_node *node, const struct gr_transaction *tx, const struct gr_request *request);
+// Before a step is decided. Sets the fields of the decision that say which owners have answered.
+void gr_transaction_describe_read(struct gr_used_key *key, struct gr_decision *decision);
+// degraded-4. Before a round. Fails if a key that was incremented without an owner has no TTL.
+[[nodiscard]] enum gr_err gr_transaction_check_totals(const struct gr_transaction *tx);
 // Applies the rules of degraded.c to a step's decision. False: the attempt cannot go on with it.
 bool gr_transaction_check_degraded(const struct gr_node *node, struct gr_transaction *tx,
     struct gr_used_key *key, struct gr_decision *decision);
@@ -299,30 +325,45 @@ void gr_exceptions_free(struct gr_used_key *key);
 
 // ---- commit.c -------------------------------------------------------------------------------
 
-// No lock request is in flight.
-void gr_commit_begin(struct gr_node *node, struct gr_transaction *tx, enum gr_round round);
+// No lock request is in flight. The round has begun unless there is an error.
+[[nodiscard]] enum gr_err gr_commit_begin(
+    struct gr_node *node, struct gr_transaction *tx, enum gr_round round);
 // True: the round has ended. If it failed, tx->failure says how.
 bool gr_commit_go_on(struct gr_node *node, struct gr_transaction *tx);
 // commit-8. The commit is indeterminate.
 struct gr_unit_outcomes gr_commit_outcomes(
     const struct gr_node *node, const struct gr_transaction *tx);
 
-// ---- strict_commit.c ----------------------------------------------------------------------
+// ---- doubted.c --------------------------------------------------------------------------------
 
-// The time at which a step sees a strict key whose TTL has passed at `now`.
-struct gr_wall gr_strict_time_of_due(
+// Between rounds. True: the transaction waits for the end of a doubt, and its timer is set. It fails if its
+// time was read before a correction.
+bool gr_doubted_holds(struct gr_node *node, struct gr_transaction *tx);
+
+// ---- classes.c, sums.c, commit_parts.c --------------------------------------------------------
+
+// classes-3. False: the attempt cannot go on with that step.
+bool gr_class_note_step(
+    struct gr_transaction *tx, const struct gr_used_key *key, const struct gr_decision *decision);
+// Before the decision's increment of a key with a term is applied. It may change the decision.
+void gr_sums_note_increment(struct gr_node *node, struct gr_transaction *tx,
+    struct gr_used_key *key, struct gr_decision *decision);
+// The time at which a step sees a strict key whose TTL has passed.
+struct gr_wall gr_parts_time_of_due(
     struct gr_node *node, struct gr_transaction *tx, const struct gr_used_key *key);
-// The transaction has got a lock, and has strict keys. `is_first`: it had no lock on that key.
-void gr_strict_on_grant(struct gr_node *node, struct gr_transaction *tx, struct gr_used_key *key,
-    const struct gr_lock_grant *grant, bool is_first);
-// Before a round. Sets `next_part` and `confirms` of all keys.
-[[nodiscard]] enum gr_err gr_strict_link_parts(struct gr_node *node, struct gr_transaction *tx);
+// Before the key is marked as locked.
+void gr_parts_on_grant(struct gr_node *node, struct gr_transaction *tx, struct gr_used_key *key,
+    const struct gr_lock_grant *grant);
+// Before a round, with the changed keys in their order. Sets the fields of all keys for that round.
+[[nodiscard]] enum gr_err gr_parts_plan(struct gr_node *node, struct gr_transaction *tx);
 
 // ---- commit_order.c -------------------------------------------------------------------------
 
 // Makes a group's commit follow the order of its units. False: that is impossible.
 [[nodiscard]] bool gr_commit_order_sort(const struct gr_node *node, struct gr_transaction *tx);
-// True: the next changed key is sent now. NULL stands for the unchanged keys.
+// Those changed keys are not written at the same time.
+bool gr_commit_order_differs(const struct gr_used_key *a, const struct gr_used_key *b);
+// True: the next changed key is sent now, with its other parts. NULL stands for the unchanged keys.
 bool gr_commit_order_admits(
     const struct gr_node *node, struct gr_transaction *tx, const struct gr_used_key *key);
 

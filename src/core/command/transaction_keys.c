@@ -25,6 +25,7 @@ void gr_transaction_drop_copy(
     gr_working_drop(&key->copy);
     key->counts = key->is_degraded = key->is_cleared = false;
     key->excess = (struct gr_excess){0};
+    key->counted.type = GR_TYPE_NONE;
     gr_transaction_account(node, tx, key);
 }
 
@@ -58,10 +59,6 @@ struct gr_used_key *gr_transaction_add_key(
         tx->key = gr_hook_memory(tx->key, tx->key_capacity * sizeof(struct gr_used_key *));
     }
     tx->key[tx->key_count++] = used;
-    used->is_shared = (first->op == GR_OP_GET || first->verb == GR_VERB_LOAD) &&
-                      !tx->tag.is_alone && !tx->wrote && tx->round == GR_ROUND_NONE &&
-                      gr_usage_shares(node, gr_usage_find(node, key));
-    tx->shares |= used->is_shared;
     gr_map_insert(&tx->keys, &used->by_key, key->hash);
     gr_transaction_account(node, tx, used);
     return used;
@@ -107,8 +104,8 @@ struct gr_command gr_transaction_command(
             .dw = key->dw},
         .transaction = tx->call.id,
         .age = tx->tag.age,
-        .shares = key->is_shared && kind == GR_COMMAND_LOCK,
-        .linearizable = key->term != 0,
+        .mode = key->mode,
+        .must_agree = tx->tag.is_agreed,
         .local = key->locked && key->local,
         .refusal = key->locked ? key->refusal : GR_OK};
 }

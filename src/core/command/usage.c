@@ -1,20 +1,17 @@
 // Remembers how this node's transactions have recently used their most frequent keys (§4.5).
 //
-// A script does not say whether it will write a key, so the kind of lock is predicted. A wrong
-// prediction costs a restart, and never changes a result.
+// group.c forms groups for the keys that are contended.
 //
 //   usage-1  Keys that map to one slot compete for it. Each use of another key halves the heat of the
 //       slot's key, which is replaced when it has none. A hot key therefore stays among many cold ones.
-//   usage-2  A key is locked for sharing after READS_TO_SHARE transactions in a row have only read it.
-//   usage-3  After a wrong prediction, the key is not shared for failover_timeout.
-//   usage-4  After DISSOLVED_MAX of its groups in a row were dissolved, a key gets none for as long.
+//   usage-2  After DISSOLVED_MAX of its groups in a row were dissolved, a key gets none for failover_timeout.
 //
 // Owns: node->usage. Limits: SLOTS keys.
 #include <string.h>
 
 #include "core/command/transaction.h"
 
-enum { SLOTS = 1024, READS_TO_SHARE = 8, DISSOLVED_MAX = 3, HEAT_MAX = 1 << 20 };
+enum { SLOTS = 1024, DISSOLVED_MAX = 3, HEAT_MAX = 1 << 20 };
 
 struct gr_key_usage *gr_usage_find(const struct gr_node *node, const struct gr_key *key)
 {
@@ -36,27 +33,6 @@ struct gr_key_usage *gr_usage_count(struct gr_node *node, const struct gr_key *k
     }
     usage->heat += usage->heat < HEAT_MAX;
     return usage;
-}
-
-void gr_usage_note_commit(struct gr_node *node, const struct gr_key *key, bool writes)
-{
-    struct gr_key_usage *usage = writes ? gr_usage_find(node, key) : gr_usage_count(node, key);
-    if (usage != NULL)
-        usage->reads = writes ? 0 : (uint8_t)GR_MIN(usage->reads + 1, UINT8_MAX);
-}
-
-void gr_usage_note_misprediction(struct gr_node *node, const struct gr_key *key)
-{
-    struct gr_key_usage *usage = gr_usage_find(node, key);
-    if (usage != NULL) // usage-3
-        usage->shares_from = gr_instant_after(node->now, node->config.failover_timeout);
-}
-
-bool gr_usage_shares(const struct gr_node *node, const struct gr_key_usage *usage)
-{
-    uint8_t reads = node->config.reads_to_share != 0 ? node->config.reads_to_share : READS_TO_SHARE;
-    return usage != NULL && usage->reads >= reads && // usage-2
-           gr_instant_reached(node->now, usage->shares_from);
 }
 
 void gr_usage_note_contention(const struct gr_node *node, struct gr_key_usage *usage)

@@ -13,6 +13,13 @@ static inline bool gr_actor_is_strict(struct gr_actor actor)
     return actor.run == UINT64_MAX && actor.store == 1;
 }
 
+// The agreed writes that a clock has. The result borrows from it.
+static inline struct gr_clock gr_agreed_dots(const struct gr_clock *clock)
+{
+    struct gr_clock_row *row = (struct gr_clock_row *)gr_clock_row(clock, GR_STRICT_ACTOR);
+    return (struct gr_clock){row, row != NULL, row != NULL};
+}
+
 enum {
     GR_STRICT_COMMIT_BYTES_MAX = 2 << 20,  // that one command or commit changes in a partition
     GR_STRICT_PENDING_BYTES_MAX = 4 << 20, // above it, further writes wait
@@ -22,6 +29,9 @@ struct gr_epoch {
     uint64_t number;
     uint64_t run; // of the coordinator's node
 };
+
+// A salvaged store has promised this number, which no election reaches otherwise (restart-2).
+#define GR_EPOCH_SALVAGED (UINT64_C(1) << 32)
 
 static inline int gr_epoch_compare(struct gr_epoch a, struct gr_epoch b)
 {
@@ -37,6 +47,10 @@ struct gr_voter_set {
         uint64_t row;    // the id of its voter row
     } voter[GR_REPLICAS_MAX];
 };
+
+// Equal for a voter and a term if the voter's latest promise is that term's, under the same voters.
+// It is 0 for a node without a vote, and during a change of voters.
+typedef uint64_t gr_term_stamp;
 
 struct gr_strict_write {
     uint64_t number;
@@ -85,6 +99,7 @@ enum gr_ballot_kind {
     GR_BALLOT_PROPOSE,     // Accept `state`.
     GR_BALLOT_CONFIRM,     // Is `epoch` still the latest? It changes no row.
     GR_BALLOT_ACCEPT_LOSS, // The operator's request for all partitions. It is not answered.
+    GR_BALLOT_SITE_POLL,   // A poll for the term of one site (election-7).
 };
 
 // How much a node that polls wants to replace the coordinator.
@@ -95,6 +110,8 @@ struct gr_ballot {
     enum gr_bid bid;
     struct gr_epoch epoch;
     const struct gr_strict_state *state; // only of a proposal
+    uint8_t avoided;  // only of a site poll: the positions that the candidate avoids, a bit each
+    bool ends_claims; // only of a poll: the candidate has just switched to terms (election-2)
 };
 
 // What a node has of the partition's strict writes.

@@ -5,11 +5,20 @@
 #include "base/base.h"
 
 #define GR_BUCKET_FIRST "default"
+// Holds the records of idempotency tokens (command/tokens.c). No client can name it, and its keys are
+// neither listed, counted nor backed up.
+#define GR_BUCKET_HIDDEN "(idempotency tokens)"
 
 enum {
     GR_DATABASES_MAX = 256,
     GR_DATABASE_NAMED = GR_DATABASES_MAX, // stands for every bucket that is not a database
 };
+
+static inline bool gr_bucket_is_hidden(struct gr_bytes bucket)
+{
+    return bucket.size == sizeof GR_BUCKET_HIDDEN - 1 &&
+           __builtin_memcmp(bucket.data, GR_BUCKET_HIDDEN, sizeof GR_BUCKET_HIDDEN - 1) == 0;
+}
 
 // The Redis database that is stored in this bucket, or GR_DATABASE_NAMED.
 static inline uint16_t gr_bucket_database(struct gr_bytes bucket)

@@ -277,7 +277,7 @@ bool gr_change_adds(const struct gr_record *change, const struct gr_record *fill
         bool is_reset = all.at->share && !gr_share_counts(all.at);
         bool is_new =
             filled == NULL ? gr_dot_is_provisional(&all.at->dot) : !gr_record_saw(filled, &all);
-        if (is_new && !is_ttl && !is_reset)
+        if (is_new && !is_ttl && !is_reset && !gr_sibling_is_marker(all.at))
             return true;
     }
     return false;

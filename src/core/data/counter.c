@@ -31,7 +31,8 @@
 //       That debt moves on only together with the amount, so a flush cannot keep the debt alone.
 //   counter-8  An increment copies the counter's expiry time to its share, and DEL leaves that time
 //       on the shares that it resets. An increment that survives a concurrent DEL therefore still
-//       expires. An increment that has seen the DEL clears the time (change-2).
+//       expires. An increment that has seen the DEL clears the time (change-2). The marker of a DEL
+//       (degraded-2) hides a counter only until a later increment. It then stands for the number 0.
 //
 // Owns: nothing. Results live in the caller's arena.
 #include "core/data/counter.h"
@@ -131,6 +132,16 @@ static struct gr_sibling without_metadata(const struct gr_sibling *stored)
     return shown;
 }
 
+bool gr_counter_outlives(const struct gr_record *record, const struct gr_sibling *marker)
+{
+    for (uint32_t i = 0; i < record->count; i++) {
+        const struct gr_sibling *at = &record->sibling[i];
+        if (at->share && at->origin.time > marker->origin.time && gr_share_counts(at))
+            return true;
+    }
+    return false;
+}
+
 gr_hybrid gr_counter_written(const struct gr_record *record)
 {
     gr_hybrid last = 0;
@@ -164,6 +175,8 @@ struct gr_record gr_counter_view(
     struct gr_record view = {
         .sibling = texts > 0 ? text : NULL, .count = texts, .context = record->context};
     const struct gr_sibling *set = gr_record_winner(&view);
+    if (set != NULL && gr_sibling_is_marker(set) && gr_counter_outlives(record, set))
+        set = NULL;
     gr_number base = 0;
     if (set != NULL && (set->bare || !gr_number_read(set->value, &base)))
         *ret_counts = false; // a later word, or the number is not asked for

@@ -27,6 +27,9 @@ bool gr_share_lacks(const struct gr_sibling *share, const struct gr_sibling *oth
 // There is an increment that nobody who replaced the counter had seen.
 bool gr_share_counts(const struct gr_sibling *share);
 
+// counter-8. The record has an increment that is later than this marker of a delete.
+bool gr_counter_outlives(const struct gr_record *record, const struct gr_sibling *marker);
+
 // When the last of its siblings that is shown was written or added to; 0: none is shown.
 gr_hybrid gr_counter_written(const struct gr_record *record);
 

@@ -9,8 +9,9 @@
 //   draft-2  All changes of a draft get the same real dot. Each change replaces the siblings of its
 //       row that it has seen, so no element has two siblings with a provisional dot of that kind. A copied
 //       string can have several. Each further one gets a dot of its own.
-//   draft-3  Each new share gets a dot of its own (count-1). Its provisional dot has the actor that
-//       will hold it, and a counter that no actor reaches.
+//   draft-3  Each new share gets a dot of its own, because it is later sent without the write that
+//       created it (folder-3). Its provisional dot has the actor that will hold it, and a counter
+//       that no actor reaches.
 //   draft-4  A provisional dot is never stored, and never leaves the core except in a draft.
 //
 // Owns: nothing. Results live in the caller's arena, and borrow from the draft.

@@ -1,7 +1,7 @@
 // Key counts per Redis database. The scrub computes them, and every write updates them (tally.c).
 //
-//   keyspace-1  A record counts as a key while it has a value, even an expired one. It counts as
-//       expiring if it is that key has a TTL.
+//   keyspace-1  A record counts as a key while it has a value, even an expired one, unless its
+//       bucket is hidden. It counts as expiring if that key has a TTL.
 //   keyspace-2  A partial record includes the expiry time of its key (value-2), so a change can be
 //       computed from the parts that a write has read.
 //
@@ -12,6 +12,11 @@
 
 // Later expiry times count as this one, so that the sum over a billion keys cannot overflow.
 #define EXPIRY_S_MAX ((int64_t)1 << 33)
+
+bool gr_keyspace_has(struct gr_bytes bucket, const struct gr_record *record)
+{
+    return !gr_bucket_is_hidden(bucket) && gr_value_exists(record);
+}
 
 // keyspace-1.
 static inline void count(
@@ -33,6 +38,8 @@ struct gr_key_count gr_keyspace_change(struct gr_arena *arena, struct gr_bytes b
     const struct gr_record *before, const struct gr_record *after)
 {
     struct gr_key_count change = {.database = gr_bucket_database(bucket)};
+    if (gr_bucket_is_hidden(bucket))
+        return change;
     count(arena, &change, before, -1);
     count(arena, &change, after, 1);
     return change;

@@ -19,6 +19,8 @@ struct gr_keyspace {
     uint16_t size;
 };
 
+// keyspace-1.
+bool gr_keyspace_has(struct gr_bytes bucket, const struct gr_record *record);
 // The change when a record of that bucket goes from `before` to `after`. Both may be partial.
 struct gr_key_count gr_keyspace_change(struct gr_arena *arena, struct gr_bytes bucket,
     const struct gr_record *before, const struct gr_record *after);

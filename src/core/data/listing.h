@@ -3,6 +3,7 @@
 #define GR_CORE_DATA_LISTING_H
 
 #include "base/glob.h"
+#include "core/data/bucket.h"
 #include "core/data/record.h"
 #include "core/data/ring.h"
 
@@ -30,11 +31,17 @@ static inline struct gr_listing gr_listing_copy(
         gr_arena_copy(arena, listing->pattern), listing->summarizes};
 }
 
+static inline bool gr_listing_has_bucket(const struct gr_listing *listing, struct gr_bytes bucket)
+{
+    return listing->bucket.size == 0 ? !gr_bucket_is_hidden(bucket)
+                                     : gr_bytes_equal(bucket, listing->bucket);
+}
+
 // Returns false if the key is left out, and counts it.
 static inline bool gr_listing_admits(
     const struct gr_listing *listing, const struct gr_key *key, struct gr_skipped *skipped)
 {
-    bool in_bucket = listing->bucket.size == 0 || gr_bytes_equal(key->bucket, listing->bucket);
+    bool in_bucket = gr_listing_has_bucket(listing, key->bucket);
     if (in_bucket && (listing->pattern.size == 0 || gr_glob(listing->pattern, key->key, false)))
         return true;
     skipped->keys++;

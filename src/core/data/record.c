@@ -110,6 +110,13 @@ bool gr_record_is_write(const struct gr_record *record, const struct gr_dot *dot
            gr_context_covers(&record->context, dot);
 }
 
+// The context of an increment names only its shares, and replaces nothing.
+bool gr_record_replaces_key(const struct gr_record *hinted)
+{
+    return gr_record_winner(hinted) != NULL ||
+           (gr_counter_written(hinted) == 0 && !gr_context_empty(&hinted->context));
+}
+
 bool gr_sibling_lacks(const struct gr_sibling *sibling, const struct gr_sibling *other)
 {
     return sibling == NULL || end_compare(sibling, other) < 0 ||
@@ -458,6 +465,8 @@ const struct gr_sibling *gr_record_end(const struct gr_record *record)
     for (uint32_t i = 0; i < record->count; i++) {
         const struct gr_sibling *sibling = &record->sibling[i];
         gr_hybrid set = GR_MAX(sibling->touch, sibling->share ? 0 : sibling->origin.time);
+        if (gr_sibling_is_marker(sibling) && gr_counter_outlives(record, sibling))
+            continue;
         if (set > last || (set == last && !sibling->share)) { // SET clears those of shares
             end = sibling;
             last = set;

@@ -25,8 +25,11 @@ struct gr_request_id {
     uint64_t run, number;
 };
 
-// In the number of an origin: the write had a condition.
-#define GR_ORIGIN_CONDITIONAL ((uint64_t)1 << 62)
+// Flags in the request number of an origin. The origin of a share has none.
+#define GR_ORIGIN_CONDITIONAL ((uint64_t)1 << 62) // The write had a condition.
+#define GR_ORIGIN_OWNERLESS ((uint64_t)1 << 60) // The element was added without an owner (value-1).
+#define GR_ORIGIN_MARKER ((uint64_t)1 << 59) // The string is the marker of a delete (degraded-2).
+#define GR_ORIGIN_FLAGS  (GR_ORIGIN_CONDITIONAL | GR_ORIGIN_OWNERLESS | GR_ORIGIN_MARKER)
 
 // The put that made a value. Siblings of one origin are one value.
 struct gr_origin {
@@ -52,6 +55,11 @@ struct gr_sibling {
     uint32_t omitted;        // if bare: about the size of the value, or 0 if unknown; never sent
     struct gr_bytes value;   // borrowed
 };
+
+static inline bool gr_sibling_is_marker(const struct gr_sibling *sibling)
+{
+    return !sibling->share && (sibling->origin.id.number & GR_ORIGIN_MARKER);
+}
 
 // One key's state. Stored, `context` is what the partition clock's base does not cover; filled, it
 // is everything that the siblings have replaced, and their own dots. Siblings are sorted by dot.
@@ -223,6 +231,9 @@ bool gr_record_lacks(const struct gr_record *record, const struct gr_record *oth
 bool gr_record_complete(const struct gr_record *record);
 // It is no part; every sibling has its value, and is covered by the context that it came with.
 bool gr_record_is_sound(const struct gr_record *record);
+// For a state that consists of hints (get-9). True if one of its writes has replaced the whole key, so that
+// the owners cannot have more of the value.
+bool gr_record_replaces_key(const struct gr_record *hinted);
 // It may be the write of that dot. One that counts, or changes elements, need not name its dot: a
 // context that kept each of those would grow for as long as the clock has a gap.
 bool gr_record_is_write(const struct gr_record *record, const struct gr_dot *dot);

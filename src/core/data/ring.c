@@ -56,6 +56,25 @@ struct gr_key gr_key_make(struct gr_bytes bucket, struct gr_bytes key)
     };
 }
 
+struct gr_key gr_key_in_slot(
+    struct gr_arena *arena, struct gr_bytes bucket, struct gr_bytes prefix, uint16_t slot)
+{
+    // The CRC adds the last two bytes to its register, and then shifts it 16 times. This undoes the shifts.
+    enum { POLYNOMIAL = 0x11021 };
+    uint32_t crc = slot;
+    for (int i = 0; i < 16; i++)
+        crc = (crc & 1 ? crc ^ POLYNOMIAL : crc) >> 1;
+    crc ^= gr_crc16(prefix);
+    uint8_t *name = gr_arena_array(arena, uint8_t, prefix.size + 2);
+    if (prefix.size > 0)
+        memcpy(name, prefix.data, prefix.size);
+    name[prefix.size] = (uint8_t)(crc >> 8);
+    name[prefix.size + 1] = (uint8_t)crc;
+    struct gr_key key = gr_key_make(bucket, gr_bytes(name, prefix.size + 2));
+    gr_assert(key.slot == slot); // two bytes cannot form a hash tag
+    return key;
+}
+
 struct gr_key gr_key_copy(struct gr_arena *arena, const struct gr_key *key)
 {
     struct gr_key copy = *key;

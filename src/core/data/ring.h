@@ -26,6 +26,10 @@ struct gr_key {
 
 uint16_t gr_key_slot(struct gr_bytes key);
 struct gr_key gr_key_make(struct gr_bytes bucket, struct gr_bytes key);
+// Returns a key in that slot, named by `prefix` and two more bytes. The prefix must have no braces.
+// The name is in `arena`, and the bucket is borrowed.
+struct gr_key gr_key_in_slot(
+    struct gr_arena *arena, struct gr_bytes bucket, struct gr_bytes prefix, uint16_t slot);
 struct gr_key gr_key_copy(struct gr_arena *arena, const struct gr_key *key);
 bool gr_key_equal(const struct gr_key *a, const struct gr_key *b);
 // The order in which records are stored: <0, 0, >0.

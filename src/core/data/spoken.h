@@ -15,7 +15,7 @@ enum {
     GR_SPOKEN_SURVEY = 9,     // flush watermarks are collected
     GR_SPOKEN_REDO_LOG = 9,   // the store has a redo log
     GR_SPOKEN_KEPT_VALUE = 9, // a lock keeps a large string for its transaction
-    GR_SPOKEN_TERMS = 9,      // a commit may ask for a confirmation
+    GR_SPOKEN_TERMS = 9,      // commands on ordinary keys run in terms
     GR_SPOKEN_ACK_LIST = 9,   // an ACK may list further calls
     GR_SPOKEN_SCAN_SUM = 9,   // a SCAN may be answered with a comparison of checksums
 };

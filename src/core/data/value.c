@@ -4,7 +4,9 @@
 // contains both. Like the winner among siblings, the type is a view: every node derives the same
 // type from the same record, and no data is removed.
 //
-//   value-1  The type of a key is the type of its latest write. Data of other types is hidden.
+//   value-1  The type of a key is the type of its latest write. Data of other types is hidden. An addition
+//       or increment that was made without an owner could not check the type. It decides the type only if
+//       the other data had expired at its timestamp.
 //   value-2  The expiry time of a collection is stored as an element of its own (GR_TYPE_END),
 //       whose latest sibling wins. It also expires the fields that its writer had not seen. A
 //       string stores its expiry time on its siblings.
@@ -41,6 +43,50 @@ static enum gr_type largest(const struct survey *all)
     return found == GR_TYPE_NONE ? all->last : found;
 }
 
+// value-2.
+static const struct gr_record *ends_of(const struct gr_record *record)
+{
+    return gr_folder_find(record, GR_TYPE_END, gr_bytes(NULL, 0));
+}
+
+// Like gr_counter_written, but without the writes that were made without an owner (ownerless-2).
+static gr_hybrid checked_time(const struct gr_record *row)
+{
+    gr_hybrid last = 0;
+    for (uint32_t i = 0; i < row->count; i++) {
+        const struct gr_sibling *at = &row->sibling[i];
+        if (at->share ? at->origin.id.run != 0 && gr_share_counts(at)
+                      : !(at->origin.id.number & GR_ORIGIN_OWNERLESS))
+            last = GR_MAX(last, GR_MAX(at->origin.time, 1));
+    }
+    return last;
+}
+
+// Any TTL of a collection counts, because a transaction without an owner may have added a later one.
+static bool had_expired(const struct gr_record *record, enum gr_type type, gr_hybrid time)
+{
+    const struct gr_sibling *end = type == GR_TYPE_STRING ? gr_record_end(record) : NULL;
+    int64_t ms = type != GR_TYPE_STRING ? gr_record_first_end(ends_of(record)).ms
+                 : end != NULL          ? end->expires.ms
+                                        : 0;
+    return ms != 0 && ms <= gr_hybrid_ms(time);
+}
+
+// value-1, for a key of several types. Its latest write has that type and timestamp.
+static enum gr_type checked_type(
+    const struct gr_record *record, enum gr_type latest, gr_hybrid time)
+{
+    gr_hybrid last = checked_time(record);
+    enum gr_type type = last != 0 ? GR_TYPE_STRING : GR_TYPE_NONE;
+    for (uint32_t i = 0; i < record->folder->count; i++) {
+        const struct gr_element *element = &record->folder->element[i];
+        gr_hybrid written = element->type == GR_TYPE_END ? 0 : checked_time(&element->record);
+        type = written > last ? element->type : type;
+        last = GR_MAX(last, written);
+    }
+    return type == GR_TYPE_NONE || had_expired(record, type, time) ? latest : type;
+}
+
 static struct survey survey(const struct gr_record *record)
 {
     gr_hybrid last = gr_counter_written(record);
@@ -63,6 +109,10 @@ static struct survey survey(const struct gr_record *record)
         all.types += all.count[type] > 0;
     const struct gr_census *rest = &record->folder->rest;
     bool is_overwritten = all.last == GR_TYPE_STRING && rest->is_dated && last >= rest->written;
+    if (is_overwritten && rest->paged && checked_time(record) == 0) // value-1
+        is_overwritten = had_expired(record, GR_TYPE_END, last);
+    if (all.types > 1 && !rest->paged)
+        all.last = checked_type(record, all.last, last);
     if (all.types > 0 && (all.last == GR_TYPE_NONE || (rest->paged && !is_overwritten)))
         all.last = largest(&all);
     return all;
@@ -73,10 +123,9 @@ static bool is_mixed(const struct survey *all)
     return all->types > 1;
 }
 
-// value-2.
 static const struct gr_sibling *end_of(const struct gr_record *record)
 {
-    return gr_record_winner(gr_folder_find(record, GR_TYPE_END, gr_bytes(NULL, 0)));
+    return gr_record_winner(ends_of(record));
 }
 
 const struct gr_sibling *gr_value_shown(struct gr_arena *arena, const struct gr_record *record)
@@ -190,4 +239,38 @@ uint32_t gr_value_items(
     }
     *ret = item;
     return count;
+}
+
+enum gr_err gr_value_has_room(const struct gr_record *record, const struct gr_value *value,
+    enum gr_type type, uint64_t elements, int64_t bytes)
+{
+    uint64_t had = value->type == GR_TYPE_NONE || bytes <= 0 ? 0 : gr_folder_census(record).bytes;
+    return gr_collection_fits(
+        type, elements > 0 ? value->count + elements : 0, bytes > 0 ? had + (uint64_t)bytes : 0);
+}
+
+// The number that an increment finds. *ret is unchanged if there is none.
+static enum gr_err find_number(struct gr_arena *arena, const struct gr_record *record,
+    const struct gr_value *value, const struct gr_bytes *field, bool is_whole, gr_number *ret)
+{
+    if (value->type != (field != NULL ? GR_TYPE_HASH : GR_TYPE_STRING))
+        return value->type == GR_TYPE_NONE ? GR_OK : GR_ERR_WRONG_TYPE;
+    struct gr_bytes name = field != NULL ? *field : gr_bytes(NULL, 0);
+    const struct gr_sibling *shown =
+        gr_value_shown(arena, gr_folder_find(record, value->type, name));
+    if (shown == NULL)
+        return gr_value_has_room(record, value, value->type, 1, (int64_t)name.size);
+    if (is_whole)
+        return gr_number_read_whole(shown->value, ret) ? GR_OK : GR_ERR_NO_INTEGER;
+    return gr_number_read(shown->value, ret) ? GR_OK : GR_ERR_NO_FLOAT;
+}
+
+enum gr_err gr_value_sum(struct gr_arena *arena, const struct gr_record *record,
+    const struct gr_value *value, const struct gr_bytes *field, gr_number amount, bool is_whole,
+    gr_number *ret)
+{
+    *ret = 0;
+    enum gr_err err = find_number(arena, record, value, field, is_whole, ret);
+    *ret += amount;
+    return err != GR_OK || gr_number_fits(*ret, is_whole) ? err : GR_ERR_OVERFLOW;
 }

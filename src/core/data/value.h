@@ -40,5 +40,13 @@ const struct gr_sibling *gr_value_shown(struct gr_arena *arena, const struct gr_
 // Its elements of that type, by name, in `arena`; how many.
 uint32_t gr_value_items(struct gr_arena *arena, const struct gr_record *record, enum gr_type type,
     struct gr_item **ret);
+// Returns GR_OK if the key may grow by `elements` elements of that type and by `bytes` bytes.
+[[nodiscard]] enum gr_err gr_value_has_room(const struct gr_record *record,
+    const struct gr_value *value, enum gr_type type, uint64_t elements, int64_t bytes);
+// Computes the number after an increment of that hash field, or of the string if `field` is NULL.
+// `value` describes `record`. *ret is also set if only a size limit is exceeded.
+[[nodiscard]] enum gr_err gr_value_sum(struct gr_arena *arena, const struct gr_record *record,
+    const struct gr_value *value, const struct gr_bytes *field, gr_number amount, bool is_whole,
+    gr_number *ret);
 
 #endif

@@ -150,19 +150,19 @@ void gr_detector_learned(struct gr_members *members, const struct gr_fact *fact)
 
 // ---- probes -------------------------------------------------------------------------------------
 
-static void ping(struct gr_members *members, uint16_t to, uint64_t id)
+static bool ping(struct gr_members *members, uint16_t to, uint64_t id)
 {
     gr_assert(to > 0 && to < members->count);
     struct gr_talk message = {
         .type = GR_TALK_PING, .id = id, .digest = gr_facts_digest(&members->facts)};
-    (void)members->host.send(members->host.host, to, &message);
+    return members->host.send(members->host.host, to, &message);
 }
 
-void gr_members_greet(struct gr_members *members, uint16_t member, struct gr_instant now)
+bool gr_members_greet(struct gr_members *members, uint16_t member, struct gr_instant now)
 {
     gr_assert(now.ns >= members->now.ns);
     members->now = now;
-    ping(members, member, gr_members_next_id(members));
+    return ping(members, member, gr_members_next_id(members));
 }
 
 // detector-2.

@@ -44,6 +44,7 @@ void gr_members_meet(struct gr_members *members, uint64_t id)
     }
     gr_assert(members->count < members->capacity);
     members->member[members->count++] = id;
+    gr_doubt_add_member(members);
 }
 
 bool gr_members_say(struct gr_members *members, const struct gr_fact *fact)
@@ -118,6 +119,7 @@ void gr_members_init(struct gr_members *members, const struct gr_members_config 
     gr_random_init(&members->random, config->seed);
     members->flush_at = GR_NEVER;
     gr_time_init(&members->time, now, host->clock(host->host), config->canary);
+    gr_doubt_init(&members->doubt);
     gr_members_meet(members, config->self);
     gr_detector_init(members);
 }
@@ -127,6 +129,7 @@ void gr_members_deinit(struct gr_members *members)
     gr_assert(members->count <= members->capacity);
     gr_facts_deinit(&members->facts);
     gr_time_deinit(&members->time);
+    gr_hook_memory(members->doubt.peer, 0);
     gr_hook_memory(members->member, 0);
     gr_hook_memory(members->order, 0);
     gr_hook_memory(members->suspicion, 0);
@@ -136,15 +139,38 @@ void gr_members_deinit(struct gr_members *members)
 static void look_at_clock(struct gr_members *members)
 {
     gr_time_look(&members->time, members->now, members->host.clock(members->host.host));
+    gr_doubt_look(members);
+}
+
+// True: a doubt has just begun, and all members have been asked for the time.
+static bool ask_if_new_doubt(struct gr_members *members, bool had_doubt)
+{
+    bool is_new = members->doubt.is_open && !had_doubt;
+    for (uint16_t m = 1; is_new && m < members->count; m++)
+        members->doubt.peer[m].is_awaited &= gr_members_greet(members, m, members->now);
+    return is_new;
+}
+
+bool gr_members_examine_time(
+    struct gr_members *members, uint16_t member, struct gr_wall sent, struct gr_instant now)
+{
+    gr_assert(now.ns >= members->now.ns);
+    members->now = now;
+    bool had_doubt = members->doubt.is_open;
+    gr_doubt_examine(members, member, sent);
+    return ask_if_new_doubt(members, had_doubt);
 }
 
 // members-4.
-static void on_time(struct gr_members *members, const struct gr_talk *message)
+static void on_time(struct gr_members *members, uint16_t from, const struct gr_talk *message)
 {
     uint64_t now = (uint64_t)members->now.ns;
     if (message->id > now || now - message->id > (uint64_t)gr_span_ms(ANSWER_MS_MAX).ns)
         return;
     struct gr_instant asked = {(int64_t)message->id};
+    bool had_doubt = members->doubt.is_open;
+    gr_doubt_hear(members, from, &message->told, asked);
+    (void)ask_if_new_doubt(members, had_doubt);
     gr_time_hear(&members->time, &message->told, asked, members->now);
     look_at_clock(members);
 }
@@ -158,7 +184,7 @@ void gr_members_on_message(
     if (message->type == GR_TALK_HEADS || message->type == GR_TALK_FACTS)
         gr_gossip_on_message(members, from, message);
     else if (message->type == GR_TALK_TIME)
-        on_time(members, message);
+        on_time(members, from, message);
     else
         gr_detector_on_message(members, from, message);
 }
@@ -178,5 +204,6 @@ struct gr_instant gr_members_deadline(const struct gr_members *members)
     struct gr_instant at = members->flush_at;
     at.ns = GR_MIN(at.ns, members->probe_at.ns);
     at.ns = GR_MIN(at.ns, members->relay_at.ns);
+    at.ns = GR_MIN(at.ns, members->doubt.until.ns);
     return at;
 }

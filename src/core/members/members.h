@@ -9,6 +9,7 @@
 #include "base/random.h"
 #include "core/canary.h"
 #include "core/data/ring.h"
+#include "core/members/doubt.h"
 #include "core/members/facts.h"
 #include "core/members/time.h"
 
@@ -108,6 +109,7 @@ struct gr_members {
     struct gr_random random;
     struct gr_facts facts;
     struct gr_time time;
+    struct gr_doubt doubt;
     struct gr_instant now;
     uint64_t *member; // ids
     uint16_t count, capacity;
@@ -146,8 +148,12 @@ bool gr_members_bans(const struct gr_members *members, uint64_t store);
 void gr_members_on_message(struct gr_members *members, uint16_t from, const struct gr_talk *message,
     struct gr_instant now);
 // A link to it came up: what the two know is compared now, and not when a probe happens to. Who was
-// taken for down hears of it, and says otherwise.
-void gr_members_greet(struct gr_members *members, uint16_t member, struct gr_instant now);
+// taken for down hears of it, and says otherwise. False: there is no link.
+bool gr_members_greet(struct gr_members *members, uint16_t member, struct gr_instant now);
+// A message of that member has a timestamp for which gr_doubt_is_news holds. True: a doubt has begun, so the
+// deadline has changed.
+bool gr_members_examine_time(
+    struct gr_members *members, uint16_t member, struct gr_wall sent, struct gr_instant now);
 void gr_members_tick(struct gr_members *members, struct gr_instant now);
 // When a tick is wanted.
 struct gr_instant gr_members_deadline(const struct gr_members *members);

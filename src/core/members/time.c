@@ -12,7 +12,8 @@
 //       either direction.
 //   time-2  The node's time is its monotonic clock plus the median offset. With an even number of
 //       votes there are two middle values. The offset in use then stays unchanged if it lies
-//       between them, and otherwise moves to the nearer one.
+//       between them, and otherwise moves to the nearer one. A pause of the monotonic clock is added
+//       to that offset, and to the votes of the machines that have not answered since (doubt.c).
 //   time-3  A node that has heard from no other machine follows a jump of its own wall clock only
 //       after the jump has persisted for HOLD_MS.
 //   time-4  A node that has heard from no other machine yet adopts the time of the peer that
@@ -147,6 +148,20 @@ void gr_time_look(struct gr_time *time, struct gr_instant now, struct gr_wall cl
     time->sure |=
         time->machines > 0 && unheard < time->count && // time-6
         middle(time, unheard, INT64_MAX) - middle(time, unheard, INT64_MIN) <= GR_TIME_NEAR_MS;
+}
+
+void gr_time_advance_others(
+    struct gr_time *time, const uint64_t *machine, uint16_t count, int64_t ms)
+{
+    gr_assert(ms > 0);
+    for (uint16_t at = time->count; at-- > 0;) { // An advanced vote moves only past visited ones.
+        struct gr_time_vote vote = time->vote[at];
+        uint16_t i = 0;
+        while (i < count && machine[i] != vote.machine)
+            i++;
+        if (i == count)
+            take(time, vote.machine, vote.ms + ms);
+    }
 }
 
 struct gr_wall gr_time_at(const struct gr_time *time, struct gr_instant now)

@@ -47,6 +47,9 @@ void gr_time_hear(struct gr_time *time, const struct gr_time_told *told, struct 
 // Once a second and whenever something was heard: goes by what is known, and by `clock`, which this
 // node's own machine shows.
 void gr_time_look(struct gr_time *time, struct gr_instant now, struct gr_wall clock);
+// time-2. Adds a pause of `ms` to the votes of all machines but those listed.
+void gr_time_advance_others(
+    struct gr_time *time, const uint64_t *machine, uint16_t count, int64_t ms);
 struct gr_wall gr_time_at(const struct gr_time *time, struct gr_instant now);
 // What this node says when it is asked.
 struct gr_time_told gr_time_tell(

@@ -16,9 +16,10 @@
 //   expire-3  No hint is stored for the delete, and no acknowledgement is awaited. A replica that
 //       misses it has its own expiry index row, and its partition clock shows the missing dot.
 //   expire-4  A paged key is cleared by a command, because only its coordinator can remove its shares
-//       unread (bound-2). A later pass deletes what is left. So is a strict key (strict_task-2).
+//       unread (bound-2). A later pass deletes what is left. So is a strict key (execute-8).
 //   expire-5  Each owner gets one question for a batch of keys, with this replica's fingerprints. It
-//       sends the state only of keys that differ or are not in its cache (get_batch-2).
+//       sends the state only of keys that differ or are not in its cache (get_batch-2). A key stays if any
+//       owner has it locked or has a pending write of it, because that may extend its TTL.
 //
 //   index row (expire_scan.c) -expired here-> ask all owners -all expired-> delete, and tell the owners
 //     '-otherwise: move the row (write-2)                    '-otherwise: the row stays
@@ -26,6 +27,7 @@
 // Owns: one call for each batch. Limits: GR_MATCH_KEYS_MAX keys of one partition in a batch.
 #include "core/command/command.h"
 #include "core/repair/repair.h"
+#include "core/strict/strict.h"
 
 // The id of a batch is a multiple of this, so the id of a STATE names both the batch and the key.
 enum { IDS = GR_MATCH_KEYS_MAX + 1 };
@@ -35,6 +37,7 @@ struct item {
     struct gr_key key;
     struct gr_record state; // of the owners that have answered, merged and without values
     uint8_t answers;        // 0: the key is not asked about
+    bool is_held;           // expire-5
     uint8_t awaited;        // positions of the preference list, as bits
 };
 
@@ -125,7 +128,8 @@ static void decide(struct gr_node *node, struct batch *batch, const struct item 
 {
     static const struct gr_keyop_to to_batch = {.written = on_written, .stored = on_stored};
     gr_assert(item->awaited == 0 && item->answers <= batch->list.n && batch->pending > 1);
-    bool goes = may_go(node, batch, item);
+    bool goes =
+        !item->is_held && may_go(node, batch, item) && !gr_voter_holds_key(node, &item->key);
     bool is_strict = gr_patterns_state(&node->patterns, &item->key) == GR_PATTERN_STRICT;
     if (goes && (gr_record_is_part(&item->state) || is_strict)) {
         purge(node, batch, &item->key);
@@ -168,7 +172,10 @@ static void ask_owners(struct gr_node *node, struct batch *batch)
         struct gr_message question = {.type = GR_MSG_MATCH,
             .id = batch->call.id,
             .deadline_ms = gr_node_remaining_ms(node, deadline),
-            .match = {.key_list = key, .fingerprint_list = fingerprint, .key_count = batch->count}};
+            .match = {.key_list = key,
+                .fingerprint_list = fingerprint,
+                .key_count = batch->count,
+                .is_for_expiry = gr_node_uses_terms(node)}};
         uint16_t voter = batch->list.voter[i];
         if (voter != node->config.self && (batch->list.held >> i & 1))
             asked |= (uint8_t)(gr_node_send(node, voter, &question) << i);
@@ -211,6 +218,16 @@ static void add_state(
     gr_call_account(node, &batch->call);
 }
 
+// expire-5. These refusals precede the answers to the same question.
+void gr_expire_on_question(struct gr_node *node, uint16_t peer, const struct gr_message *message)
+{
+    for (uint32_t i = 0; i < message->match.key_count; i++)
+        if (gr_voter_holds_key(node, &message->match.key_list[i]))
+            (void)gr_node_send(node, peer,
+                &(struct gr_message){
+                    .type = GR_MSG_STATE, .id = message->id + 1 + i, .status = GR_ERR_KEY_LOCKED});
+}
+
 bool gr_expire_on_answer(struct gr_node *node, uint16_t peer, const struct gr_message *message)
 {
     uint64_t number = message->id % IDS;
@@ -224,6 +241,7 @@ bool gr_expire_on_answer(struct gr_node *node, uint16_t peer, const struct gr_me
         return true;
     struct item *item = &batch->item[number - 1];
     const struct gr_record *state = &message->state.record;
+    item->is_held |= message->status == GR_ERR_KEY_LOCKED;
     bool is_valid =
         message->status == GR_OK && (!gr_record_is_part(state) || gr_record_is_paged(state));
     if (is_valid && (item->awaited & position))

@@ -447,6 +447,7 @@ struct gr_span gr_expire_scan_lag(const struct gr_node *node);
 void gr_expire_start(struct gr_node *node, const struct gr_entry *row, uint32_t count);
 // Takes a MATCHED or a STATE. Returns false if its id belongs to no batch.
 bool gr_expire_on_answer(struct gr_node *node, uint16_t peer, const struct gr_message *message);
+void gr_expire_on_question(struct gr_node *node, uint16_t peer, const struct gr_message *message);
 void gr_expire_on_link_down(struct gr_node *node, struct gr_call *call, uint16_t peer);
 void gr_expire_timer(struct gr_node *node, struct gr_call *call);
 

@@ -48,24 +48,32 @@ static int relay(struct gr_node *node, uint16_t peer, const struct gr_message *m
     return asker == node->config.self ? -1 : asker;
 }
 
+// `read` has only the scope's flags.
 static void show(struct gr_node *node, uint16_t peer, uint64_t call, const struct gr_key *key,
-    bool bounded, const struct gr_scope *scope, enum gr_err status, const struct gr_record *filled,
+    const struct gr_msg_read *read, enum gr_err status, const struct gr_record *filled,
     const struct gr_pages *pages)
 {
     uint32_t partition = gr_ring_partition(node->ring, key->slot);
+    const struct gr_partition *p = &node->partition[partition];
     struct gr_message answer = {.type = GR_MSG_STATE,
         .id = call,
         .status = status,
         .key = *key,
         .state = {.unverified = gr_unverified(node, partition),
             .marked = gr_node_may_have_missed(node, partition),
-            .has_recency = bounded,
+            .has_stamp = read->stamp != 0 && read->stamp == p->stamp,
+            .has_recency = read->bounded,
             .record = *filled}};
-    if (status == GR_OK && (scope->flags & GR_SCOPE_CLOCK))
+    struct gr_clock agreed;
+    if (status == GR_OK && read->wants_agreed) {
+        agreed = gr_agreed_dots(&p->clock);
+        answer.state.agreed = &agreed;
+    }
+    if (status == GR_OK && (read->scope.flags & GR_SCOPE_CLOCK))
         answer.state.clock = &node->partition[partition].clock;
     if (status == GR_OK && pages != NULL)
         answer.state.page_digests = pages->digest;
-    if (bounded) {
+    if (read->bounded) {
         answer.state.recency = gr_replica_recency(node, partition);
         node->serves_bounded = true;
     }
@@ -76,9 +84,12 @@ static void on_shown(struct gr_node *node, const struct gr_keyop *op, enum gr_er
     const struct gr_record *filled)
 {
     gr_assert(op->kind == GR_KEYOP_READ);
+    struct gr_msg_read read = {.scope.flags = op->scope.flags,
+        .bounded = op->bounded,
+        .stamp = op->stamp,
+        .wants_agreed = op->wants_agreed};
     if (!gr_instant_reached(node->now, op->deadline)) // else the asker has given up
-        show(node, op->peer, op->peer_call, &op->key, op->bounded, &op->scope, status, filled,
-            op->pages);
+        show(node, op->peer, op->peer_call, &op->key, &read, status, filled, op->pages);
 }
 
 // The peer sends the write itself.
@@ -118,7 +129,7 @@ static void on_written(struct gr_node *node, struct gr_keyop *op, const struct g
     struct gr_record missed = gr_counter_before(&node->scratch, merged, value->origin.time);
     if (missed.count == 0)
         return;
-    show(node, op->peer, op->peer_call, &op->key, false, &GR_SCOPE_ALL, GR_OK, &missed, NULL);
+    show(node, op->peer, op->peer_call, &op->key, &(struct gr_msg_read){0}, GR_OK, &missed, NULL);
     node->memory -= op->arena.bytes;
     struct gr_record *report = gr_arena_new(&op->arena, struct gr_record);
     *report = gr_record_copy(&op->arena, &missed, false);
@@ -193,6 +204,8 @@ static void take_over(struct gr_keyop *op, const struct gr_message *message)
         op->scope = gr_scope_copy(&op->arena, &message->read.scope);
         op->bare = message->read.without_values;
         op->bounded = message->read.bounded;
+        op->stamp = message->read.stamp;
+        op->wants_agreed = message->read.wants_agreed;
         op->wants_pages = message->read.scope.flags & GR_SCOPE_PAGES;
     } else if (message->type == GR_MSG_DRAW) {
         op->draw = message->draw;
@@ -204,6 +217,7 @@ static void take_over(struct gr_keyop *op, const struct gr_message *message)
         op->incoming = gr_record_copy(&op->arena, &message->delta.record, false);
         op->dot = message->delta.dot;
         op->is_touch = message->delta.without_values;
+        op->stamp = message->delta.stamp;
         op->durable = message->delta.must_sync;
     } else {
         op->incoming = gr_record_copy(&op->arena, &message->repair.record, false);
@@ -274,8 +288,7 @@ void gr_replica_on_message(struct gr_node *node, uint16_t peer, const struct gr_
     if (reads && !(read->scope.flags & GR_SCOPE_PAGES) &&
         gr_replica_glance(node, &message->key, &read->scope, read->without_values, &shown)) {
         gr_node_foreground(node, node->arrived);
-        show(node, peer, message->id, &message->key, read->bounded, &read->scope, GR_OK, &shown,
-            NULL);
+        show(node, peer, message->id, &message->key, read, GR_OK, &shown, NULL);
         return;
     }
     enum gr_keyop_kind kind = reads                           ? GR_KEYOP_READ

@@ -2,9 +2,8 @@
 //
 // The table has a row for each partition and a column for each of its other owners. An entry
 // (struct gr_pair) records the result and the time of the last comparison with that owner. WHOLE
-// means in sync. The table is mainly for status reports. Requests use it for two decisions: which
-// of two equally near owners a get asks first, and whether an increment needs a quorum read first
-// (count-2).
+// means in sync. The table is mainly for status reports. A get uses it to choose between two
+// equally near owners.
 //
 //   board-1  An entry is WHOLE only if a comparison of partition clocks showed it, or if a complete
 //       anti-entropy exchange joined the clocks. Data loss makes it BEHIND at once. An entry that

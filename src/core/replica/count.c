@@ -1,35 +1,19 @@
-// Executes a counter increment on an owner (counter.h; §4.4).
+// Executes an increment on an owner, in the step in which it assigns the dot (counter.h; §4.4).
 //
-// Most increments are commands (command/decide.c). This file serves the others (request/update.c).
-// One owner executes such an increment, in the step in which it assigns the dot. It adds the amount to
-// its own share and writes the share. The coordinator then sends that write to the other replicas
-// like any other. An increment must not be retried on another owner, which cannot know whether it
-// was already counted. The exception is an increment with an idempotency token ("ticket", `once`).
+// Only peer protocol 8 needs this file. Its nodes send such increments in a DRAW: those with an
+// idempotency token (command/old_token.c), and single ones under `w local`. The owner adds the amount
+// to its own share and writes the share. The sender then replicates that write.
 //
-//   count-1  An increment adds to the share of the current incarnation, and creates the share if
-//       necessary. A share is later sent without the write that created it, so its dot must
-//       identify nothing but the share (folder-3).
-//   count-2  An owner never counts on its own copy alone, because it may have missed a write or a
-//       TTL update. The coordinator reads the key at quorum R first, and the owner uses the merge of
-//       that result and its own copy. It asks for another read if that part of the key is not enough.
-//   count-3  An idempotency token is a dot that has been assigned but not yet written. The owner
-//       that assigned it executes the increment under that dot. An owner whose partition clock has
-//       the dot reports that the increment was already counted, and writes the shares again so that
-//       W replicas back this reply. Any other owner cannot tell.
-//   count-4  A replica whose partition is corrupt executes no increments, because the copy of its
-//       own share that repair restores may not be the latest.
+// The sender has read the key at quorum R. The owner uses the merge of that result and its own copy,
+// and asks for another read if that part of the key is not enough.
+//
+// A token is a dot that has been assigned but not yet written. The owner that assigned it executes
+// the increment under that dot. An owner whose partition clock has the dot reports that the increment
+// was already counted, and writes the shares again so that W replicas back this reply. Any other
+// owner cannot tell.
 //
 // Owns: nothing. Results (struct gr_drawn) are in node->scratch.
 #include "core/replica/replica.h"
-
-struct gr_pen gr_count_pen(const struct gr_node *node, uint32_t partition)
-{
-    uint64_t horizon = gr_clock_horizon(&node->partition[partition].clock);
-    return (struct gr_pen){.actor = node->config.actor,
-        .member = node->ring->member[node->config.self].id,
-        .over = horizon >= node->horizon.first ? horizon : 0, // counter-6
-        .canary = node->config.canary};
-}
 
 const struct gr_increment *gr_count_copy(struct gr_arena *arena, const struct gr_increment *count)
 {
@@ -47,39 +31,6 @@ static enum gr_type type_of(const struct gr_increment *count)
     return count->of_field ? GR_TYPE_HASH : GR_TYPE_STRING;
 }
 
-enum gr_err gr_count_has_room(const struct gr_record *seen, const struct gr_value *value,
-    enum gr_type type, uint64_t elements, int64_t bytes)
-{
-    uint64_t had = value->type == GR_TYPE_NONE || bytes <= 0 ? 0 : gr_folder_census(seen).bytes;
-    return gr_collection_fits(
-        type, elements > 0 ? value->count + elements : 0, bytes > 0 ? had + (uint64_t)bytes : 0);
-}
-
-// The number that an increment finds: 0 if it is not there.
-static enum gr_err find_number(struct gr_node *node, const struct gr_increment *count,
-    const struct gr_record *seen, const struct gr_value *value, gr_number *ret)
-{
-    *ret = 0;
-    if (value->type != type_of(count))
-        return value->type == GR_TYPE_NONE ? GR_OK : GR_ERR_WRONG_TYPE;
-    const struct gr_sibling *shown =
-        gr_value_shown(&node->scratch, gr_folder_find(seen, value->type, count->field));
-    if (shown == NULL)
-        return gr_count_has_room(seen, value, value->type, 1, (int64_t)count->field.size);
-    if (count->add == GR_ADD_WHOLE)
-        return gr_number_read_whole(shown->value, ret) ? GR_OK : GR_ERR_NO_INTEGER;
-    return gr_number_read(shown->value, ret) ? GR_OK : GR_ERR_NO_FLOAT;
-}
-
-enum gr_err gr_count_sum(struct gr_node *node, const struct gr_increment *count,
-    const struct gr_record *seen, const struct gr_value *value, gr_number *ret)
-{
-    enum gr_err err = find_number(node, count, seen, value, ret);
-    *ret += count->amount;
-    return err != GR_OK || gr_number_fits(*ret, count->add == GR_ADD_WHOLE) ? err : GR_ERR_OVERFLOW;
-}
-
-// count-3.
 static enum gr_err check_ticket(struct gr_node *node, const struct gr_keyop *op, bool *ret_counted)
 {
     const struct gr_dot *once = &op->draw.count->once;
@@ -90,15 +41,14 @@ static enum gr_err check_ticket(struct gr_node *node, const struct gr_keyop *op,
     if (gr_clock_base(clock, once->actor) == UINT64_MAX)
         return GR_ERR_OLD_TICKET;
     bool has = gr_clock_has(clock, once);
-    *ret_counted = has && GR_RULE(node, TICKET_AGAIN);
-    bool gave = gr_dots_given(node, &op->key, once) != NULL || !GR_RULE(node, TICKET_ANYWHERE);
+    *ret_counted = has;
+    bool gave = gr_dots_given(node, &op->key, once) != NULL;
     return has || gave ? GR_OK : GR_ERR_NO_TICKET;
 }
 
 static void write_again(struct gr_node *node, const struct gr_keyop *op,
     const struct gr_record *filled, struct gr_drawn *ret)
 {
-    gr_probe(&node->probes, GR_PROBE_TICKET_COUNTED);
     struct gr_record shares = gr_counter_shares(&node->scratch, filled);
     ret->dot = gr_dot_draw(node, op->partition);
     shares.context = gr_context_make(&node->scratch, NULL, 0, &ret->dot, 1);
@@ -107,7 +57,7 @@ static void write_again(struct gr_node *node, const struct gr_keyop *op,
     ret->written = shares;
 }
 
-// count-1. `first`: what the write does before it counts.
+// draft-3. `first`: what the write does before it counts.
 static void write_increment(struct gr_node *node, const struct gr_keyop *op,
     const struct gr_record *seen, const struct gr_record *first, gr_hybrid time,
     struct gr_drawn *ret)
@@ -115,7 +65,7 @@ static void write_increment(struct gr_node *node, const struct gr_keyop *op,
     struct gr_arena *arena = &node->scratch;
     const struct gr_increment *count = op->draw.count;
     bool once = count->once.counter != 0, takes;
-    struct gr_pen pen = gr_count_pen(node, op->partition);
+    struct gr_pen pen = gr_dots_pen(node, op->partition);
     struct gr_record then = gr_record_merge(arena, seen, first);
     const struct gr_record *row = gr_folder_find(&then, type_of(count), count->field);
     bool opens = gr_counter_own(row, &pen) == NULL;
@@ -131,7 +81,7 @@ static void write_increment(struct gr_node *node, const struct gr_keyop *op,
         ret->written.context = gr_context_with(arena, &ret->written.context, &ret->dot);
 }
 
-// count-2. Of a paged key, only the coordinator's read has totals that include the other replicas.
+// Of a paged key, only the coordinator's read has totals that include the other replicas.
 static struct gr_record combine(
     struct gr_node *node, const struct gr_keyop *op, const struct gr_record *own)
 {
@@ -154,7 +104,7 @@ enum gr_err gr_count_add(struct gr_node *node, const struct gr_keyop *op,
     struct gr_record seen = combine(node, op, filled);
     gr_floors_cut(node, op->partition, &op->key, &seen);
     if (node->partition[op->partition].damage != NULL)
-        return GR_ERR_LOADING; // count-4
+        return GR_ERR_LOADING; // dots-4
     if (!gr_horizon_signs(node, &seen.context) ||
         gr_unverified_refuses(node, op, filled, &op->draw.shares))
         return GR_ERR_BUSY;
@@ -167,12 +117,13 @@ enum gr_err gr_count_add(struct gr_node *node, const struct gr_keyop *op,
     if (err != GR_OK)
         return err;
     struct gr_value value = gr_value_of(&node->scratch, &seen, node->wall);
-    if (!count->read || !gr_value_suffices(&seen, &value)) // count-2
+    if (!count->read || !gr_value_suffices(&seen, &value))
         return GR_ERR_READ_FIRST;
     if (value.type == GR_TYPE_NONE && !gr_change_can_clear(&seen))
         return GR_ERR_PAGED;
     gr_number number;
-    err = (counted ? find_number : gr_count_sum)(node, count, &seen, &value, &number);
+    err = gr_value_sum(&node->scratch, &seen, &value, count->of_field ? &count->field : NULL,
+        counted ? 0 : count->amount, count->add == GR_ADD_WHOLE, &number);
     if (counted) {
         number = err == GR_OK ? number : 0; // it was replaced since
         write_again(node, op, filled, ret);

@@ -20,6 +20,8 @@
 //       (`unsure`) in three cases: the partition clock was reset since the first dot; this node
 //       assigned a dot to a write without reading the key locally; or it has evicted the entry of
 //       an outstanding dot.
+//   dots-4  A replica whose partition is corrupt executes no increments, because the copy of its
+//       own share that repair restores may not be the latest.
 //
 // Owns: node->given. Limits: GIVEN_MAX outstanding dots.
 #include "core/replica/replica.h"
@@ -41,6 +43,15 @@ struct gr_dot gr_dot_sign(struct gr_node *node, uint32_t partition)
 {
     node->partition[partition].unsure = true; // dots-3
     return gr_dot_draw(node, partition);
+}
+
+struct gr_pen gr_dots_pen(const struct gr_node *node, uint32_t partition)
+{
+    uint64_t horizon = gr_clock_horizon(&node->partition[partition].clock);
+    return (struct gr_pen){.actor = node->config.actor,
+        .member = node->ring->member[node->config.self].id,
+        .over = horizon >= node->horizon.first ? horizon : 0, // counter-6
+        .canary = node->config.canary};
 }
 
 // ---- what was given ----------------------------------------------------------------------------
@@ -125,7 +136,7 @@ static struct gr_record all_named(struct gr_node *node, const struct gr_keyop *o
     const struct gr_partition *p = &node->partition[op->partition];
     struct gr_record seen = *filled, read = op->draw.shares;
     read.context = op->draw.seen;
-    if (!gr_record_empty(&read)) // update-4
+    if (!gr_record_empty(&read)) // update-1
         seen = gr_record_merge(&node->scratch, &seen, &read);
     for (struct gr_map_node *at = gr_map_first(&node->given, op->key.hash); at != NULL;
         at = gr_map_again(at)) {
@@ -233,7 +244,7 @@ enum gr_err gr_dots_name(struct gr_node *node, const struct gr_keyop *op,
     if (draw->plain) {
         if (gr_record_is_part(filled))
             return GR_ERR_PAGED;
-        if (draw->may_read && gr_node_may_have_missed(node, op->partition)) // update-4
+        if (draw->may_read && gr_node_may_have_missed(node, op->partition)) // update-1
             return GR_ERR_READ_FIRST;
         struct gr_record seen = all_named(node, op, filled, &ret->above);
         ret->seen = seen.context;

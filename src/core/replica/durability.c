@@ -103,15 +103,18 @@ void gr_keyop_tell_ack(
     gr_assert(!durable || op->write_number <= node->synced || !GR_RULE(node, ACK_BEFORE_SYNC) ||
               !GR_RULE(node, EARLY_DURABLE)); // durability-1
     struct gr_due_acks *due = node->due_acks;
-    if (due != NULL && durable && op->report == NULL) {
+    bool has_other_stamp = op->stamp != 0 && op->stamp != node->partition[op->partition].stamp;
+    if (due != NULL && durable && op->report == NULL && !has_other_stamp) {
         due->call[due->count] = op->peer_call;
         due->peer[due->count++] = op->peer;
         if (due->count == GR_ACK_CALLS_MAX)
             send_due_acks(node, due);
         return;
     }
-    struct gr_message message = {
-        .type = GR_MSG_ACK, .id = op->peer_call, .status = status, .ack.durable = durable};
+    struct gr_message message = {.type = GR_MSG_ACK,
+        .id = op->peer_call,
+        .status = status,
+        .ack = {.durable = durable, .has_other_stamp = has_other_stamp}};
     if (op->report != NULL)
         message.ack.report = *op->report;
     (void)gr_node_send(node, op->peer, &message);

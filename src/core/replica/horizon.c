@@ -35,6 +35,7 @@
 //       that stores such a hint after it has reported that it is done up to that value's actor starts
 //       a new epoch. So does an owner that lacks the value, if all members are done in its view. That
 //       voids the comparisons so far. An owner that is complete rejects it, because all copies were lost.
+//       It never rejects an agreed write, and drops only that value from it.
 //   horizon-7  A store may have been restored from an older copy, on a machine whose clock is
 //       behind. Its new actor could then be below the horizon, and its writes would count as
 //       already seen by all replicas. A node that does not know the current cutoff therefore adds
@@ -251,13 +252,28 @@ static bool is_late(const struct gr_node *node, uint32_t partition, const struct
            !gr_clock_has(&node->partition[partition].clock, dot);
 }
 
-bool gr_horizon_admits(
-    struct gr_node *node, const struct gr_keyop *op, const struct gr_record *incoming)
+// horizon-6.
+static void drop_lost_values(
+    struct gr_node *node, const struct gr_keyop *op, struct gr_record *write)
+{
+    struct gr_floor lost = {.partition = op->partition, .bucket = op->key.bucket};
+    for (struct gr_siblings all = {.of = write}; gr_siblings_next(&all);)
+        if (is_late(node, op->partition, &all.at->dot) &&
+            is_over(all.at->dot.actor, node->horizon.has))
+            (void)gr_clock_add(&lost.below, &all.at->dot);
+    if (lost.below.count > 0)
+        *write = gr_floor_cut(&node->scratch, &(struct gr_floors){&lost, 1}, lost.bucket, write);
+    gr_clock_deinit(&lost.below);
+}
+
+bool gr_horizon_admits(struct gr_node *node, const struct gr_keyop *op, struct gr_record *incoming)
 {
     if ((op->kind != GR_KEYOP_DELTA && op->kind != GR_KEYOP_REPAIR) || op->unreadable ||
         op->is_repair)
         return true;
     bool is_write = op->kind == GR_KEYOP_DELTA;
+    if (is_write && gr_actor_is_strict(op->dot.actor))
+        drop_lost_values(node, op, incoming);
     bool late = is_late(node, op->partition, &op->dot), ends_epoch = false;
     for (struct gr_siblings all = {.of = incoming}; !late && gr_siblings_next(&all);) {
         bool is_reset = all.at->share && !gr_share_counts(all.at);

@@ -2,21 +2,16 @@
 //
 // A latch lasts from one read to one write. A lock lasts for a transaction. command/locks.c grants
 // and revokes locks, and this file keeps other writers away from a locked key.
-//
-//   lock-1  Commands wait for a lock in arrival order. For an exclusive lock, so do this node's own
+//   lock-1  Commands wait for a lock in arrival order. If the lock's owner uses this replica, so do this node's own
 //       puts, increments that it executes for a peer, and share cleanup, because the transaction
 //       has a copy of this node's share. Expiry skips a locked key. Replicated writes, repair, reads,
 //       requests for an idempotency token and a peer's request for a plain dot never wait.
 //   lock-2  Wait-die prevents deadlock. A transaction that has locks waits only if it is older than
-//       every owner of the lock and than every transaction that waits for it. Otherwise it is told to
+//       the owner of the lock and than every transaction that waits for it. Otherwise it is told to
 //       restart.
 //   lock-3  A writer whose requester has stopped waiting is dropped when the queue grows.
 //   lock-4  A command replies only after the writes of its key that this node executed earlier have
 //       been answered. A quorum read that follows the reply then sees what the command saw.
-//   lock-5  Any number of transactions can share a lock. A request for a shared lock does not overtake
-//       a waiting writer, so readers cannot starve writers.
-//   lock-6  An increment that a peer has sent is refused shortly before that peer gives up. Its outcome would
-//       otherwise be unknown (put-7).
 //
 // Owns: latch->pending, which lists the key's commands in the order in which they ran. replica.c keeps
 // the queue. Limits: those of key operations (replica.c).
@@ -27,46 +22,9 @@ static bool is_owned(const struct gr_lock *lock, const struct gr_lock_owner *by)
     return lock->owner.transaction == by->transaction && lock->owner.member == by->member;
 }
 
-static uint64_t hash_of(const struct gr_latch *latch, const struct gr_lock_owner *owner)
+struct gr_lock *gr_lock_of(const struct gr_latch *latch, const struct gr_lock_owner *owner)
 {
-    return latch->key.hash + owner->transaction;
-}
-
-void gr_lock_attach(struct gr_node *node, struct gr_lock *lock)
-{
-    struct gr_lock *other = lock->latch->lock;
-    gr_assert(other == NULL || (other->is_shared && lock->is_shared)); // lock-5
-    lock->next = other != NULL ? other : lock;
-    lock->previous = other != NULL ? other->previous : lock;
-    lock->previous->next = lock;
-    lock->next->previous = lock;
-    lock->latch->lock = lock->next;
-    if (lock->is_shared)
-        gr_map_insert(&node->shared_locks, &lock->by_owner, hash_of(lock->latch, &lock->owner));
-}
-
-void gr_lock_detach(struct gr_node *node, struct gr_lock *lock)
-{
-    lock->previous->next = lock->next;
-    lock->next->previous = lock->previous;
-    if (lock->latch->lock == lock)
-        lock->latch->lock = lock->next != lock ? lock->next : NULL;
-    if (lock->is_shared)
-        gr_map_remove(&node->shared_locks, &lock->by_owner);
-}
-
-struct gr_lock *gr_lock_of(
-    const struct gr_node *node, const struct gr_latch *latch, const struct gr_lock_owner *owner)
-{
-    if (latch->lock == NULL || is_owned(latch->lock, owner))
-        return latch->lock;
-    for (struct gr_map_node *link = gr_map_first(&node->shared_locks, hash_of(latch, owner));
-        link != NULL; link = gr_map_again(link)) {
-        struct gr_lock *lock = GR_CONTAINER(link, struct gr_lock, by_owner);
-        if (lock->latch == latch && is_owned(lock, owner))
-            return lock;
-    }
-    return NULL;
+    return latch->lock != NULL && is_owned(latch->lock, owner) ? latch->lock : NULL;
 }
 
 static struct gr_keyop *keyop_of(struct gr_list_node *link)
@@ -76,9 +34,7 @@ static struct gr_keyop *keyop_of(struct gr_list_node *link)
 
 struct gr_keyop *gr_lock_next(struct gr_latch *latch)
 {
-    bool unlocked =
-        latch->blocked.count > 0 && !latch->is_agreeing &&
-        (latch->lock == NULL || (latch->lock->is_shared && keyop_of(latch->blocked.first)->shares));
+    bool unlocked = latch->blocked.count > 0 && !gr_latch_is_taken(latch);
     return keyop_of(gr_list_take(unlocked ? &latch->blocked : &latch->queue));
 }
 
@@ -88,18 +44,14 @@ static bool must_wait(const struct gr_node *node, const struct gr_keyop *op)
     const struct gr_lock *lock = op->latch->lock;
     if (op->passes_locks)
         return false;
-    if (op->latch->is_agreeing) // delivery-3
-        return op->to != NULL && op->to->turn != NULL;
-    if (lock->is_shared && op->shares) // lock-5
-        return op->latch->blocked.count > 0 && !op->has_waited &&
-               gr_lock_of(node, op->latch, &op->owner) == NULL;
+    bool is_agreeing = op->latch->is_agreeing; // delivery-3
     if (op->to != NULL && op->to->turn != NULL)
-        return (lock->is_shared || !is_owned(lock, &op->owner)) &&
-               (op->owner.transaction != 0 || GR_RULE(node, LOCK_IGNORED));
+        return is_agreeing || (!is_owned(lock, &op->owner) &&
+                                  (op->owner.transaction != 0 || GR_RULE(node, LOCK_IGNORED)));
     const struct gr_increment *count = op->draw.count;
     bool writes_here =
         op->kind == GR_KEYOP_PUT && (count != NULL ? count->add != GR_ADD_TICKET : op->call != 0);
-    return lock->exclusive && GR_RULE(node, WRITE_UNLOCKED) &&
+    return (is_agreeing || lock->exclusive) && GR_RULE(node, WRITE_UNLOCKED) &&
            (writes_here || op->kind == GR_KEYOP_TIDY || op->kind == GR_KEYOP_EXPIRE);
 }
 
@@ -115,9 +67,6 @@ static bool may_wait(const struct gr_node *node, const struct gr_keyop *op)
     if (!op->has_locks || !GR_RULE(node, ALWAYS_WAIT))
         return true;
     bool oldest = latch->lock == NULL || is_older(&op->owner, &latch->lock->owner);
-    for (const struct gr_lock *lock = latch->lock == NULL ? NULL : latch->lock->next;
-        lock != latch->lock && oldest; lock = lock->next)
-        oldest = is_older(&op->owner, &lock->owner);
     for (struct gr_list_node *at = latch->blocked.first;
         at != NULL && oldest && GR_RULE(node, WAITERS_IGNORED); at = at->after)
         oldest = keyop_of(at)->owner.transaction == 0 || is_older(&op->owner, &keyop_of(at)->owner);
@@ -151,45 +100,6 @@ static void purge(struct gr_node *node, struct gr_latch *latch)
     }
 }
 
-// lock-6.
-static struct gr_instant refusal_time(const struct gr_node *node, const struct gr_keyop *op)
-{
-    if (op->kind != GR_KEYOP_PUT || op->call != 0 || op->draw.count == NULL)
-        return GR_NEVER;
-    int64_t half_ns = (op->deadline.ns - op->since.ns) / 2;
-    return (struct gr_instant){op->deadline.ns - GR_MIN(node->config.failover_timeout.ns, half_ns)};
-}
-
-static void look_at(struct gr_node *node, struct gr_instant at)
-{
-    if (at.ns != GR_NEVER.ns && (node->lock_timer.place == 0 || at.ns < node->lock_timer.at.ns))
-        gr_timer_set(&node->timers, &node->lock_timer, at);
-}
-
-static void refuse_overdue(struct gr_node *node, struct gr_latch *latch)
-{
-    enum { PAUSE_MS = 10 }; // between two searches of all latches
-    for (struct gr_list_node *at = latch->blocked.first, *after; at != NULL; at = after) {
-        struct gr_keyop *op = keyop_of(at);
-        struct gr_instant due = refusal_time(node, op);
-        after = at->after;
-        if (gr_instant_reached(node->now, due)) {
-            gr_list_remove(&latch->blocked, at);
-            gr_keyop_end(node, op, GR_ERR_KEY_LOCKED);
-        } else {
-            look_at(
-                node, (struct gr_instant){GR_MAX(due.ns, node->now.ns + gr_span_ms(PAUSE_MS).ns)});
-        }
-    }
-}
-
-void gr_lock_timer(struct gr_node *node)
-{
-    for (uint32_t i = 0; i < node->latches.bucket_count; i++)
-        for (struct gr_map_node *link = node->latches.bucket[i]; link != NULL; link = link->next)
-            refuse_overdue(node, GR_CONTAINER(link, struct gr_latch, link));
-}
-
 bool gr_lock_blocks(struct gr_node *node, struct gr_keyop *op)
 {
     enum verdict verdict = judge(node, op);
@@ -199,9 +109,7 @@ bool gr_lock_blocks(struct gr_node *node, struct gr_keyop *op)
         return verdict == REFUSE;
     node->stats.lock_waits++;
     purge(node, op->latch);
-    op->has_waited = true;
     gr_list_append(&op->latch->blocked, &op->link);
-    look_at(node, refusal_time(node, op));
     if (op->to->blocked != NULL)
         op->to->blocked(node, op);
     return true;

@@ -181,7 +181,7 @@ static enum gr_err admit(struct gr_node *node, struct gr_keyop *op, const struct
     gr_floors_cut(node, op->partition, &op->key, incoming);
     if (op->hides) // it was admitted before its first step
         return GR_OK;
-    bool refuses = node->low_space && !gr_actor_is_strict(op->dot.actor) && // strict_reply-2
+    bool refuses = node->low_space && !gr_actor_is_strict(op->dot.actor) && // execute_reply-2
                    needs_space(node, op, incoming, filled);
     return refuses ? GR_ERR_NO_SPACE : gr_absence_admit(node, op, filled, incoming);
 }

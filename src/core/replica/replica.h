@@ -20,7 +20,7 @@ struct gr_latch {
     bool converts;                  // A GR_KEYOP_CONVERT has been submitted.
     const struct gr_keyop *bounder; // This pass, if any, may complete the bound (write-5).
     bool is_hidden;                 // A write is being applied in steps (pending_write-1).
-    bool is_agreeing;               // A strict write has not been applied yet (delivery-3).
+    bool is_agreeing;               // An agreed write has not been applied yet (delivery-3).
     struct gr_list waiting;         // These readers wait while the key is hidden.
     uint64_t version;               // This counts writes, so a read can tell that its key changed.
     struct gr_lock *lock;           // This is NULL if the key is not locked.
@@ -51,17 +51,15 @@ struct gr_lock_owner {
 // Represents a transaction's lock on one key. command/locks.c allocates and frees it.
 struct gr_lock {
     struct gr_lock_owner owner;
-    bool exclusive;                  // Puts and share cleanup wait too, not only commands (lock-1).
-    bool is_shared;                  // Other transactions may share the lock (lock-5).
-    bool is_claimed;                 // It has made this node refuse a claim (claim-2).
-    struct gr_lock *next, *previous; // The shared locks of a key form a circular list.
-    struct gr_map_node by_owner;     // A shared lock is in node->shared_locks.
+    bool exclusive;  // Puts and share cleanup wait too, not only commands (lock-1).
+    bool is_claimed; // It has made this node refuse a claim (claim-2).
     struct gr_latch *latch;
     struct gr_list_node link; // The lock is in its transaction's list.
     struct gr_actor actor;    // This node's actor when the lock was granted.
     uint32_t damages;         // The partition's corruption count at that time.
     struct gr_instant used;   // The owner's latest request under this lock, or 0 (execute-9).
-    uint64_t term;            // The term that has granted it, or 0 for an ordinary key.
+    uint64_t term;            // The term that has granted it, or 0.
+    uint64_t holder;          // The locks of a transaction that have the same value end together.
     struct gr_record kept;    // A large string that it has granted, or nothing (kept_value-1).
     struct gr_arena arena;    // This holds `kept`.
 };
@@ -75,12 +73,8 @@ struct gr_pending {
     void (*reply)(struct gr_node *node, struct gr_pending *pending);
 };
 
-// These add the lock to lock->latch, and remove it from there.
-void gr_lock_attach(struct gr_node *node, struct gr_lock *lock);
-void gr_lock_detach(struct gr_node *node, struct gr_lock *lock);
 // Returns the lock that this transaction has on the latch's key, or NULL.
-struct gr_lock *gr_lock_of(
-    const struct gr_node *node, const struct gr_latch *latch, const struct gr_lock_owner *owner);
+struct gr_lock *gr_lock_of(const struct gr_latch *latch, const struct gr_lock_owner *owner);
 // Removes the latch's next writer from its list and returns it, or returns NULL.
 struct gr_keyop *gr_lock_next(struct gr_latch *latch);
 // Returns true if some writers must wait for the key.
@@ -91,8 +85,6 @@ static inline bool gr_latch_is_taken(const struct gr_latch *latch)
 // Checks a writer that holds the latch of such a key. Returns true if `op` now waits for the
 // lock, or has been ended with an error.
 bool gr_lock_blocks(struct gr_node *node, struct gr_keyop *op);
-// Refuses the increments of peers that have waited too long (lock-6).
-void gr_lock_timer(struct gr_node *node);
 
 void gr_pending_add(struct gr_latch *latch, struct gr_pending *pending);
 // Removes the entry. Does nothing if it was not added.
@@ -226,8 +218,9 @@ struct gr_keyop {
     struct gr_draw draw;        // A PUT borrows what this points to for as long as it is wanted.
     struct gr_lock_owner owner; // A command belongs to this transaction.
     bool has_locks;             // The command's transaction has locks on other keys.
-    bool shares, has_waited;    // It wants a shared lock; it has been in latch->blocked (lock-5).
-    bool passes_locks;          // It reads a strict key (strict_task-4).
+    bool passes_locks;          // It reads a strict key (strict_request-2).
+    bool wants_agreed;          // as in struct gr_msg_read
+    gr_term_stamp stamp;        // that a peer's READ or DELTA has, or 0
     uint64_t call;              // The id of the local call that requested it, or 0.
     uint16_t peer;              // Otherwise, the peer that requested it.
     uint64_t peer_call;         // The id of that peer's call.
@@ -482,14 +475,6 @@ void gr_replica_tell(
 // Assigns the dot of an increment that has the latch, and composes its write.
 [[nodiscard]] enum gr_err gr_count_add(struct gr_node *node, const struct gr_keyop *op,
     const struct gr_record *filled, struct gr_drawn *ret);
-// Computes the number after the increment, from the key's state and the client's view of it.
-[[nodiscard]] enum gr_err gr_count_sum(struct gr_node *node, const struct gr_increment *count,
-    const struct gr_record *seen, const struct gr_value *value, gr_number *ret);
-// Returns GR_OK if the key may grow by `elements` elements of that type and by `bytes` bytes.
-[[nodiscard]] enum gr_err gr_count_has_room(const struct gr_record *seen,
-    const struct gr_value *value, enum gr_type type, uint64_t elements, int64_t bytes);
-// Returns the actor under which this node adds to shares in the partition.
-struct gr_pen gr_count_pen(const struct gr_node *node, uint32_t partition);
 // Returns a deep copy of `count`, or NULL if it is NULL.
 const struct gr_increment *gr_count_copy(struct gr_arena *arena, const struct gr_increment *count);
 
@@ -550,6 +535,8 @@ static inline bool gr_dots_are_closed(const struct gr_node *node, const struct g
 }
 // Assigns the next dot of this node's actor in the partition.
 struct gr_dot gr_dot_draw(struct gr_node *node, uint32_t partition);
+// Returns the actor under which this node adds to shares in the partition.
+struct gr_pen gr_dots_pen(const struct gr_node *node, uint32_t partition);
 // Works like gr_dot_draw, for a write whose key this node does not read.
 struct gr_dot gr_dot_sign(struct gr_node *node, uint32_t partition);
 // Assigns the dot of a PUT that has the latch. `filled` is this replica's state of the key. Sets
@@ -637,8 +624,7 @@ uint64_t gr_horizon_shut(struct gr_node *node, uint64_t view, uint64_t done);
 void gr_horizon_met(
     struct gr_node *node, uint32_t partition, uint16_t peer, uint64_t view, uint64_t done);
 // Returns false if a write or read repair brings a dot of a retired actor too late (horizon-4).
-bool gr_horizon_admits(
-    struct gr_node *node, const struct gr_keyop *op, const struct gr_record *incoming);
+bool gr_horizon_admits(struct gr_node *node, const struct gr_keyop *op, struct gr_record *incoming);
 // Returns false if `seen` already covers this actor's future dots, so a new write would count as
 // deleted.
 bool gr_horizon_signs(const struct gr_node *node, const struct gr_context *seen);

@@ -37,7 +37,7 @@ static bool may_go(const struct gr_node *node, uint32_t partition, const struct 
 {
     if (!share->share || gr_share_counts(share) || !GR_RULE(node, KEPT_SHARE))
         return false;
-    struct gr_pen pen = gr_count_pen(node, partition);
+    struct gr_pen pen = gr_dots_pen(node, partition);
     if (gr_pen_holds(&pen, share))
         return true;
     int holder = gr_ring_find(node->ring, share->origin.id.run);
@@ -59,7 +59,7 @@ void gr_spent_look(struct gr_node *node, const struct gr_key *key, const struct 
     for (struct gr_siblings all = {.of = record}; gr_siblings_next(&all);)
         if (may_go(node, partition, all.at))
             *next++ = all.at->dot;
-    struct gr_context those = gr_context_make(&node->scratch, NULL, 0, dot, count); // count-1
+    struct gr_context those = gr_context_make(&node->scratch, NULL, 0, dot, count); // draft-3
     struct gr_record shares = gr_change_covered(&node->scratch, record, &those);
     struct spent *spent = gr_hook_memory(NULL, sizeof *spent);
     *spent = (struct spent){.number = node->writes};
@@ -108,7 +108,7 @@ struct gr_record gr_spent_end(
     }
     taken.folder = gr_folder_make(arena, element, count, NULL);
     if (gr_record_empty(&taken) || !gr_horizon_signs(node, &filled->context) ||
-        node->partition[op->partition].damage != NULL) // count-4
+        node->partition[op->partition].damage != NULL) // dots-4
         return GR_RECORD_NOTHING;
     op->dot = gr_dot_draw(node, op->partition);
     return gr_change_sign(arena, &taken, &GR_RECORD_NOTHING, &op->dot);

@@ -56,6 +56,8 @@ struct gr_sum gr_tally_hash(
 
 void gr_tally_mix(struct gr_node *node, const struct gr_key *key, const struct gr_record *stored)
 {
+    if (gr_bucket_is_hidden(key->bucket))
+        return;
     if (gr_bucket_database(key->bucket) != 0)
         node->mixture |= GR_MIXED_BUCKETS;
     for (struct gr_siblings all = {.of = stored}; gr_siblings_next(&all);)

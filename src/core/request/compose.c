@@ -13,7 +13,6 @@ struct gr_write gr_compose_copy(struct gr_arena *arena, const struct gr_write *w
     struct gr_write copy = *write;
     copy.value = gr_arena_copy(arena, write->value);
     copy.context = gr_context_copy(arena, &write->context);
-    copy.count = gr_count_copy(arena, write->count);
     if (!gr_record_empty(&write->shares))
         copy.shares = gr_record_copy(arena, &write->shares, false);
     if (!gr_record_empty(&write->draft))
@@ -29,7 +28,8 @@ static struct gr_draw draw_of_draft(struct gr_put *put)
     const struct gr_sibling *text = gr_record_winner(draft);
     struct gr_record context = {.context = draft->context};
     struct gr_record known = gr_draft_known(arena, put->adopted ? &context : draft);
-    return (struct gr_draw){.remove = text == NULL || put->write.restores,
+    return (struct gr_draw){
+        .remove = text == NULL || gr_sibling_is_marker(text) || put->write.restores,
         .bytes = text == NULL || !gr_dot_is_provisional(&text->dot)
                      ? 0
                      : gr_value_size(text->value, text->has_metadata), // put-6
@@ -47,20 +47,10 @@ struct gr_draw gr_compose_draw(struct gr_put *put)
     return (struct gr_draw){.plain = write->plain,
         .remove = write->remove,
         .exact = write->exact,
-        .count = write->count,
         .bytes = gr_value_size(write->value, write->has_metadata),
         .may_read = write->read_first != NULL,
         .seen = write->context,
         .shares = write->shares};
-}
-
-struct gr_scope gr_compose_scope(const struct gr_node *node, struct gr_arena *arena,
-    const struct gr_put *put, const struct gr_draw *draw)
-{
-    if (gr_record_empty(&put->write.draft))
-        return gr_dots_scope(arena, draw);
-    struct gr_scope scope = gr_steps_scope(node, arena, &put->write.draft); // folder-4
-    return gr_scope_copy(arena, &scope);
 }
 
 // counter-4. The shares that the owner saw when it assigned the dot. A plain write resets them, and an
@@ -104,7 +94,7 @@ static struct gr_record seal(struct gr_node *node, struct gr_put *put, const str
     uint32_t count = gr_draft_shares(draft);
     struct gr_dot *share = gr_arena_array(&node->scratch, struct gr_dot, count);
     gr_assert(count == 0 || put->adopted || put->write.ownerless);
-    for (uint32_t i = 0; i < count; i++) // count-1
+    for (uint32_t i = 0; i < count; i++) // draft-3
         share[i] = gr_dot_draw(node, put->partition);
     struct gr_record whole = name_siblings(node, put);
     return gr_draft_seal(&node->scratch, &whole, dot, share, count);

@@ -30,12 +30,15 @@ struct gr_get_options {
     bool counted;      // The number of elements must be exact (get-4).
     bool anyhow;       // If R is not reached, the get succeeds with any answers, or none.
     bool is_strict;    // The get never becomes a degraded read (get_degraded.c).
+    bool takes_part;   // Hints with a part of the value may answer alone (get-9).
     bool needs_digest; // An unpaged key is read whole if the replicas differ (transaction-8).
     bool compares;     // The result says whether the replicas differ.
     struct gr_scope scope;
     bool background; // The get is not counted as a client request.
     struct gr_span timeout;
     struct gr_get_sent sent;
+    gr_term_stamp stamp; // This is 0 unless the answers should confirm a term (term-3).
+    bool wants_agreed;   // The result lists the agreed writes of the replicas (term-4).
     const struct gr_get_bound *bound; // This is NULL unless the get is a bounded read.
     // The remaining fields control how answers are combined (get_combine.c).
     bool coordinates; // A command will read this node's replica under the key's latch.
@@ -150,22 +153,20 @@ struct gr_put {
     uint8_t tried, awaited;         // These positions were asked for the dot; these may yet answer.
     bool adopted;                   // Only this node may assign the dot (gr_put_adopt).
     bool blocked;                   // This node was asked for the dot, and the key is locked.
-    bool watches;                   // The put watches `target` while it awaits the dot (reach.c).
     uint32_t resets;                // The reply waits for this many second writes (reset-2).
     struct gr_pending pending;      // This delays later commands' replies until the put's (lock-4).
     struct gr_quorum quorum;
     struct gr_context context; // The client gets back this context: what it saw, and the new dot.
-    struct gr_bytes shown;     // This is the sum after an increment.
-    enum gr_add add;           // This is write.count->add, or GR_ADD_NOTHING.
+    bool is_unconfirmed;       // A replica has another stamp than write.stamp.
     bool disk_full;            // A node has refused the write for lack of disk space.
-    bool doubted;              // The idempotency token may have been counted.
     uint8_t own; // This position's copy was written with the dot. It is list.n if none was.
     enum gr_copy_state own_copy;
-    struct gr_dot dot;      // The dot of this write.
-    struct gr_record delta; // The record that replicas receive. It borrows from the arena.
-    bool released;          // The arena was freed, so no further node can be asked.
-    bool inside;            // The write is being submitted to this node.
-    enum gr_err refused;    // The error with which this node refused it meanwhile.
+    struct gr_dot dot;       // The dot of this write.
+    struct gr_record delta;  // The record that replicas receive. It borrows from the arena.
+    bool released;           // The arena was freed, so no further node can be asked.
+    bool inside;             // The write is being submitted to this node.
+    enum gr_copy_state kept; // It had the write already, and has answered meanwhile.
+    enum gr_err refused;     // The error with which this node refused it meanwhile.
     struct gr_asked asked[GR_ASKED_MAX];
     int asked_count;
     struct gr_seat seat[GR_REPLICAS_MAX];
@@ -174,6 +175,11 @@ struct gr_put {
 // Obtains a dot for the write and sends the write to the key's owners. Copies `key` and `write`.
 void gr_put_start(struct gr_node *node, const struct gr_asker *asker, const struct gr_key *key,
     const struct gr_write *write, struct gr_span timeout);
+// Sends a write that already has its dot to the key's owners, with the quorums of `quorums`. Copies
+// all arguments. The outcome is REJECTED if this call has sent nothing.
+void gr_put_send(struct gr_node *node, const struct gr_asker *asker, const struct gr_key *key,
+    const struct gr_write *quorums, const struct gr_dot *dot, const struct gr_record *delta,
+    struct gr_span timeout);
 // Starts a put from a key operation that holds its latch (gr_keyop_to.turn). The put takes the
 // operation over. Returns false, and leaves the operation unchanged, if the put is rejected.
 bool gr_put_adopt(struct gr_node *node, const struct gr_asker *asker, struct gr_keyop *op,
@@ -183,13 +189,38 @@ bool gr_put_is_possible(struct gr_node *node, const struct gr_asker *asker, uint
     const struct gr_preference *list, const struct gr_write *write, struct gr_result *ret);
 // Returns true if this node may assign dots as an owner in the preference list.
 bool gr_put_may_draw(const struct gr_node *node, const struct gr_preference *list);
-void gr_put_on_silence(struct gr_node *node, struct gr_call *call, uint16_t peer);
 void gr_put_timer(struct gr_node *node, struct gr_call *call);
 void gr_put_on_link_down(struct gr_node *node, struct gr_call *call, uint16_t peer);
 void gr_put_on_drawn(struct gr_node *node, uint16_t peer, const struct gr_message *message);
 // Counts the votes, replies once the result is certain, and frees the put once no answer is
 // outstanding.
 void gr_put_count_votes(struct gr_node *node, struct gr_put *put);
+
+// ---- held.c ------------------------------------------------------------------------------------
+
+// The write has a relative TTL from a time that the node does not trust.
+static inline bool gr_held_is_due(const struct gr_node *node, const struct gr_write *write)
+{
+    return write->ttl_from.ms != 0 && !gr_node_trusts_time(node, write->ttl_from);
+}
+
+// Like gr_put_start, for a write that may have a relative TTL. It sets `holds_reply`.
+void gr_held_put_start(struct gr_node *node, const struct gr_asker *asker, const struct gr_key *key,
+    struct gr_write *write, struct gr_span timeout);
+
+static inline void gr_put_tell(
+    struct gr_node *node, const struct gr_put *put, struct gr_result *result, bool settled)
+{
+    if (result->outcome == GR_DONE && gr_held_is_due(node, &put->write))
+        put->write.holds_reply(node, put, result);
+    else
+        gr_asker_tell(node, &put->call.asker, result, settled);
+}
+
+// Sends the result of a command. That of a write waits while the node doubts `use`.
+void gr_held_tell(struct gr_node *node, const struct gr_asker *asker, struct gr_result *result,
+    struct gr_time_use use);
+void gr_held_timer(struct gr_node *node, struct gr_call *call);
 
 // ---- put_spread.c ------------------------------------------------------------------------------
 
@@ -205,10 +236,6 @@ bool gr_spread_waits_for_dot(struct gr_node *node, struct gr_put *put);
 struct gr_write gr_compose_copy(struct gr_arena *arena, const struct gr_write *write);
 // Returns the request for a dot that is sent to an owner. It borrows from the put.
 struct gr_draw gr_compose_draw(struct gr_put *put);
-// Returns the part of the key that this node must read to assign a dot to an increment or a draft
-// and to write it. The scope is in `arena`.
-struct gr_scope gr_compose_scope(const struct gr_node *node, struct gr_arena *arena,
-    const struct gr_put *put, const struct gr_draw *draw);
 // Returns the record that every owner receives, in node->scratch. Assigns the dots of new shares.
 struct gr_record gr_compose(struct gr_node *node, struct gr_put *put, const struct gr_drawn *drawn);
 // Sends an empty write for an unused dot (put-4). Losing it leaves a gap in the partition clock
@@ -233,7 +260,7 @@ void gr_ownerless_note(struct gr_node *node, const struct gr_put *put, const str
     const struct gr_record *delta);
 // Records the state that was read for a command without a reachable owner.
 void gr_ownerless_note_read(
-    struct gr_node *node, const struct gr_key *key, const struct gr_record *read);
+    struct gr_node *node, const struct gr_key *key, const struct gr_result *read);
 // Returns true if the remembered state of the key suffices for a command that only adds
 // (ownerless-4).
 bool gr_ownerless_skips_read(struct gr_node *node, const struct gr_key *key);
@@ -340,21 +367,17 @@ void gr_hint_reads_deinit(struct gr_node *node);
 
 // Returns a write with the identity, origin id and quorums of the request.
 struct gr_write gr_update_write(struct gr_node *node, const struct gr_request *request);
-// Returns the increment of a GR_VERB_ADD. It borrows from the request.
-struct gr_increment gr_update_increment(const struct gr_request *request);
-// update-3. Repeats an increment. `ttl` is empty, or has only the expiry element of the key.
-void gr_update_again(struct gr_node *node, const struct gr_asker *asker,
-    const struct gr_request *request, const struct gr_record *ttl);
-// Starts a plain SET, or an increment that the first owner executes when it assigns the dot.
+// Starts a plain SET. `as_command` takes over if the key is paged.
 void gr_update_start(struct gr_node *node, const struct gr_asker *asker,
     const struct gr_request *request, gr_as_command as_command);
-// Reconstructs the request of a plain SET or an increment. It borrows from the put.
+// Reconstructs the request of a plain SET. It borrows from the put.
 struct gr_request gr_update_request(const struct gr_node *node, const struct gr_put *put);
 
 // ---- flush.c --------------------------------------------------------------------------------
 
-void gr_flush_start(
-    struct gr_node *node, const struct gr_asker *asker, const struct gr_request *request);
+// `agreed_max` is NULL, or has a number for each partition until the result (flush-5).
+void gr_flush_start(struct gr_node *node, const struct gr_asker *asker,
+    const struct gr_request *request, const uint64_t *agreed_max);
 // Raises this node's flush watermarks to those of any message, unless flush-5 forbids it.
 void gr_flush_take_floors(struct gr_node *node, const struct gr_message *message);
 void gr_flush_timer(struct gr_node *node, struct gr_call *call);

@@ -74,8 +74,11 @@ static void answer(struct gr_node *node, struct dump *dump)
     }
     struct gr_dumped *keys = gr_arena_array(&node->scratch, struct gr_dumped, most);
     page.key = keys;
-    for (const struct gr_key *key; has_quorum && (key = next_key(dump)) != NULL;)
-        keys[page.count++] = merge_key(node, dump, key);
+    for (const struct gr_key *key; has_quorum && (key = next_key(dump)) != NULL;) {
+        struct gr_dumped merged = merge_key(node, dump, key);
+        if (!gr_bucket_is_hidden(merged.key.bucket))
+            keys[page.count++] = merged;
+    }
     gr_assert(page.count <= most && dump->end > dump->cursor);
     struct gr_result result = {.outcome = has_quorum ? GR_DONE : GR_REJECTED,
         .err = has_quorum ? GR_OK : GR_ERR_READ_QUORUM,

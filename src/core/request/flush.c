@@ -15,7 +15,7 @@
 //       afterward.
 //   flush-4  A round that has its quorum does not wait for members that are silent or overdue (health-5). The last
 //       round does not wait for demoted ones either.
-//   flush-5  If the bucket has strict keys, the watermarks contain no strict dot (strict_flush.c). A member refuses
+//   flush-5  If the bucket has strict keys, the watermarks contain only the agreed dots that strict_flush.c names. A member refuses
 //       the watermarks of a flush that began with other patterns, because that flush has not deleted their keys.
 //
 //   start -> TRAYS -all replied, or timeout-> BOOKS -likewise-> FLOORS -likewise-> answered
@@ -35,8 +35,9 @@ struct flush {
     struct gr_call call;
     enum round round;
     uint8_t r, w;
-    uint64_t patterns; // flush-5: gr_patterns_flush_digest
-    uint8_t *member;   // enum member
+    uint64_t patterns;          // flush-5: gr_patterns_flush_digest
+    const uint64_t *agreed_max; // flush-5: by partition, or NULL
+    uint8_t *member;            // enum member
     uint16_t members;
     uint32_t waiting;
     struct gr_floor *floor; // by partition,
@@ -220,12 +221,16 @@ static void set_timer(struct gr_node *node, struct flush *flush)
 }
 
 // flush-5.
-static void remove_strict_dots(struct gr_clock *clock)
+static void limit_agreed_dots(struct gr_clock *clock, uint64_t max)
 {
     uint32_t count = 0;
-    for (uint32_t i = 0; i < clock->count; i++)
-        if (!gr_actor_is_strict(clock->row[i].actor))
-            clock->row[count++] = clock->row[i];
+    for (uint32_t i = 0; i < clock->count; i++) {
+        bool is_agreed = gr_actor_is_strict(clock->row[i].actor);
+        if (!is_agreed || max > 0)
+            clock->row[count++] = is_agreed
+                                      ? (struct gr_clock_row){.actor = GR_STRICT_ACTOR, .base = max}
+                                      : clock->row[i];
+    }
     clock->count = count;
 }
 
@@ -244,7 +249,8 @@ static void ask(struct gr_node *node, struct flush *flush, enum round round)
     }
     for (uint32_t p = 0; p < node->ring->partitions && round == FLOORS; p++) {
         if (flush->patterns != 0 && GR_RULE(node, STRICT_FLUSH_COVERS))
-            remove_strict_dots(&flush->floor[p].below);
+            limit_agreed_dots(
+                &flush->floor[p].below, flush->agreed_max != NULL ? flush->agreed_max[p] : 0);
         if (flush->floor[p].below.count > 0)
             flush->floor[message.floors.count++] = flush->floor[p];
     }
@@ -350,8 +356,8 @@ void gr_flush_timer(struct gr_node *node, struct gr_call *call)
     set_timer(node, flush);
 }
 
-void gr_flush_start(
-    struct gr_node *node, const struct gr_asker *asker, const struct gr_request *request)
+void gr_flush_start(struct gr_node *node, const struct gr_asker *asker,
+    const struct gr_request *request, const uint64_t *agreed_max)
 {
     gr_assert(request->key.bucket.size <= GR_BUCKET_BYTES_MAX);
     if (!gr_node_has_room(node, node->ring->partitions * sizeof(struct gr_floor))) {
@@ -362,6 +368,7 @@ void gr_flush_start(
         gr_call_new(node, GR_CALL_FLUSH, sizeof *flush, asker, node->config.write_timeout);
     struct gr_arena *arena = &flush->call.arena;
     struct gr_bytes bucket = gr_arena_copy(arena, request->key.bucket);
+    flush->agreed_max = agreed_max;
     flush->r = request->r;
     flush->w = request->w;
     flush->patterns = gr_patterns_flush_digest(&node->patterns, bucket);

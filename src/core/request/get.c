@@ -27,7 +27,8 @@
 //   get-8  A get that continues after its timeout (call-1) repeats its open questions, because one may
 //       be lost. Each repetition counts as a hedge (peer-3), unless the get keeps its key locked.
 //   get-9  A hint for a collection or a counter has only a part of the value. Such hints make no quorum
-//       without an owner, while a reachable owner is slow or busy.
+//       without an owner, while a reachable owner is slow or busy. Otherwise they make one only beside a hint
+//       that replaces the whole key, or with `conditional = available`. degraded-4 judges the reads of commands.
 //   get-10  Several replicas can be late at once, and one timer event hedges only one of them. After
 //       each answer, a get therefore asks further nodes until it does not depend on a late one.
 //   get-11  A get for the type or the TTL of a key fetches no value, unless the key has increments. Those
@@ -49,23 +50,6 @@ static uint8_t primaries(const struct gr_get *get)
 }
 
 // ---- answering and repairing ---------------------------------------------------------------
-
-static void explain(struct gr_node *node, struct gr_get *get, struct gr_result *result)
-{
-    gr_assert(get->options.explain);
-    struct gr_replica_view *view =
-        gr_arena_array(&node->scratch, struct gr_replica_view, get->list.n);
-    for (uint8_t i = 0; i < get->list.n; i++) {
-        enum gr_err err = get->state[i] == GR_GET_ANSWERED ? GR_OK
-                          : get->state[i] == GR_GET_FAILED ? get->error[i]
-                          : get->state[i] == GR_GET_ASKED  ? GR_ERR_TIMEOUT
-                                                           : GR_ERR_UNREACHABLE;
-        view[i] = (struct gr_replica_view){
-            .member = get->list.voter[i], .err = err, .record = get->record[i]};
-    }
-    result->view = view;
-    result->view_count = get->list.n;
-}
 
 static void merge_all(struct gr_node *node, struct gr_get *get, bool anyhow)
 {
@@ -206,9 +190,11 @@ static void answer(struct gr_node *node, struct gr_get *get, enum gr_err err)
         .now = node->wall,
         .replicas_differ = get->options.compares && answers_differ(get),
         .degraded = merged && get->is_degraded,
+        .confirmations = gr_need_bits(get->confirmed_by),
+        .agreed = get->agreed.count > 0 ? &get->agreed : NULL,
     };
     if (get->options.explain)
-        explain(node, get, &result);
+        gr_get_explain(node, get, &result);
     else if (err == GR_OK && !show(node, get, &result))
         return;
     node->stats.reads_degraded += result.degraded;
@@ -415,7 +401,7 @@ static void conclude(struct gr_node *node, struct gr_get *get)
 // get-9. Only repeated pings show that a slow owner has become unreachable.
 static void await_owner(struct gr_node *node, struct gr_get *get)
 {
-    if (gr_get_count(get, GR_GET_ASKED) == 0) { // The owners have refused.
+    if (gr_get_count(get, GR_GET_ASKED) == 0) { // The owners have refused, or are unreachable.
         answer(node, get, GR_ERR_READ_QUORUM);
         gr_call_free(node, &get->call);
         return;
@@ -547,6 +533,8 @@ void gr_get_on_message(
         gr_combine_on_clock(get, peer, state->clock);
     if (state->page_digests != NULL)
         gr_combine_on_pages(get, peer, state->page_digests);
+    if (get->options.stamp != 0 || get->options.wants_agreed)
+        gr_get_note_term(get, peer, message);
     gr_get_note_mark(get, peer, state->marked || message->status != GR_OK);
     gr_get_on_state(node, call, peer, message->status, state->unverified, &state->record);
 }

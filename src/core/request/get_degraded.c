@@ -134,8 +134,11 @@ bool gr_get_needs_owner(struct gr_node *node, const struct gr_get *get)
 {
     gr_assert(get->stood_in != 0);
     bool is_partial = false, is_slow = false;
-    for (uint8_t i = 0; i < get->list.n; i++)
+    bool suffices = node->config.is_available || get->options.anyhow || get->options.takes_part;
+    for (uint8_t i = 0; i < get->list.n; i++) {
         is_partial |= is_partial_value(&get->hints[i]);
+        suffices |= gr_record_replaces_key(&get->hints[i]);
+    }
     if (!is_partial || gr_get_positions(get, GR_GET_ANSWERED) != 0)
         return false;
     for (uint8_t i = 0; i < get->list.n; i++) {
@@ -145,7 +148,7 @@ bool gr_get_needs_owner(struct gr_node *node, const struct gr_get *get)
             is_slow = true;
         }
     }
-    return is_slow;
+    return is_slow || !suffices;
 }
 
 bool gr_get_degrade(struct gr_node *node, struct gr_get *get)

@@ -74,3 +74,20 @@ bool gr_get_depends_on_late(const struct gr_node *node, const struct gr_get *get
     return !gr_need_met(&get->need, owners | others) ||
            (has_spare_owner && gr_need_bits(owners) < get->options.pr);
 }
+
+void gr_get_explain(struct gr_node *node, struct gr_get *get, struct gr_result *result)
+{
+    gr_assert(get->options.explain);
+    struct gr_replica_view *view =
+        gr_arena_array(&node->scratch, struct gr_replica_view, get->list.n);
+    for (uint8_t i = 0; i < get->list.n; i++) {
+        enum gr_err err = get->state[i] == GR_GET_ANSWERED ? GR_OK
+                          : get->state[i] == GR_GET_FAILED ? get->error[i]
+                          : get->state[i] == GR_GET_ASKED  ? GR_ERR_TIMEOUT
+                                                           : GR_ERR_UNREACHABLE;
+        view[i] = (struct gr_replica_view){
+            .member = get->list.voter[i], .err = err, .record = get->record[i]};
+    }
+    result->view = view;
+    result->view_count = get->list.n;
+}

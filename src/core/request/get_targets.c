@@ -100,8 +100,11 @@ static bool send_read(struct gr_node *node, const struct gr_get *get, uint16_t m
         .id = get->call.id,
         .deadline_ms = gr_node_remaining_ms(node, gr_call_end(&get->call)),
         .key = get->key,
-        .read = {
-            .without_values = bare, .bounded = get->bounded != NULL, .scope = get->options.scope}};
+        .read = {.without_values = bare,
+            .bounded = get->bounded != NULL,
+            .stamp = get->options.stamp,
+            .wants_agreed = get->options.wants_agreed,
+            .scope = get->options.scope}};
     if (bare && get->summarizes) // get_combine-5
         message.read.scope.flags |= GR_SCOPE_SUMMARY;
     return gr_node_send(node, member, &message);
@@ -456,6 +459,16 @@ bool gr_get_leave_out_silent(struct gr_node *node, struct gr_get *get)
 }
 
 // ---- owners that may have missed writes (missed-3) ---------------------------------------------
+
+void gr_get_note_term(struct gr_get *get, uint16_t peer, const struct gr_message *message)
+{
+    int position = gr_preference_voted(&get->list, peer);
+    if (position < 0 || message->status != GR_OK || get->state[position] != GR_GET_ASKED)
+        return;
+    get->confirmed_by |= (uint8_t)(message->state.has_stamp << position);
+    if (message->state.agreed != NULL)
+        get->agreed = gr_clock_in_arena(&get->call.arena, message->state.agreed, &get->agreed);
+}
 
 void gr_get_note_mark(struct gr_get *get, uint16_t member, bool is_marked)
 {

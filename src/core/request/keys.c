@@ -206,8 +206,7 @@ static void answer(struct gr_node *node, struct gr_keys *scan, enum gr_err err)
 
 static void show(struct gr_keys *scan, const struct gr_key *key)
 {
-    struct gr_bytes bucket = scan->listing.bucket;
-    if (bucket.size > 0 && !gr_bytes_equal(key->bucket, bucket))
+    if (!gr_listing_has_bucket(&scan->listing, key->bucket))
         return;
     gr_assert(scan->key_count <= scan->key_capacity);
     if (scan->key_count == scan->key_capacity) {

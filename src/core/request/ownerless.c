@@ -1,8 +1,8 @@
 // Increments while no owner of the key is reachable (§4.6).
 //
-// The node that receives such an increment adds it to a share of its own, and fallback nodes store
-// the write as hints. This node has no replica that is certain to have the latest sum of that share.
-// It therefore remembers its writes of the key in memory.
+// degraded-4 says which of them proceed. The node that receives such an increment adds it to a share of its
+// own, and fallback nodes store the write as hints. This node has no replica that is certain to have the latest
+// sum of that share. It therefore remembers its writes of the key in memory.
 //
 //   ownerless-1  An increment continues a share only if that share was opened while the key's entry
 //       existed. The entry then has the latest sum (counter-1). Without an entry the increment opens
@@ -100,13 +100,16 @@ void gr_ownerless_note(struct gr_node *node, const struct gr_put *put, const str
 }
 
 void gr_ownerless_note_read(
-    struct gr_node *node, const struct gr_key *key, const struct gr_record *read)
+    struct gr_node *node, const struct gr_key *key, const struct gr_result *read)
 {
     struct entry *entry = find(node, key);
-    if (entry == NULL || entry->writes < WRITES_FEW || gr_record_is_part(read))
+    if (entry != NULL && read->primaries > 0) // An owner answers, so no read is skipped.
+        entry->read.ns = 0;
+    if (entry == NULL || read->primaries > 0 || entry->writes < WRITES_FEW ||
+        gr_record_is_part(read->merged))
         return;
     entry->read = node->now;
-    store(node, entry, entry, read);
+    store(node, entry, entry, read->merged);
 }
 
 bool gr_ownerless_skips_read(struct gr_node *node, const struct gr_key *key)

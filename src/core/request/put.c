@@ -17,18 +17,14 @@
 //   put-6  Limits are checked by the coordinator and by the node that assigns the dot. A replica
 //       accepts any write that has a dot, and a TTL update keeps the existing value, whatever the
 //       limits are by then.
-//   put-7  An increment is executed by the owner that is asked for its dot. No other owner is asked
-//       while that owner may have executed it. If that owner does not reply, the outcome is
-//       INDETERMINATE. With an idempotency token, all owners are asked in turn (count-3).
+//   put-7  While all owners that were asked for the dot are silent, the other ways are tried again once per
+//       failover_timeout. Nodes may have become reachable since. After each timeout those owners are asked again.
 //   put-8  A put waits for the lock of its key on this node (lock-1) for at most failover_timeout.
 //       It then takes its dot from another owner, and merges as a concurrent write.
 //   put-9  If neither the owners nor this node have disk space for a value, the put is rejected
 //       without asking fallback nodes. The client then learns the cause, and a certain outcome.
 //   put-10  A former owner that takes no more writes (holder-6) can still be a voter in its own list.
 //       It then assigns the dot like any other node that is no owner.
-//   put-11  Any owner can issue an idempotency token, so the next one is asked after failover_timeout.
-//   put-12  While all owners that were asked for the dot are silent, the other ways are tried again once per
-//       failover_timeout. Nodes may have become reachable since. After each timeout those owners are asked again.
 //
 //   start -> WAITING -- dot --> SENT -- W votes: OK; W impossible, or deadline: INDETERMINATE
 //              |                 |      (then late: until all votes, the deadline, or eviction)
@@ -40,26 +36,11 @@
 #include "core/request/coordinate.h"
 
 static void next_owner(struct gr_node *node, struct gr_put *put, enum gr_err why);
-static void next_counter(struct gr_node *node, struct gr_put *put, enum gr_err why);
-
 static struct gr_instant late_at(const struct gr_node *node, const struct gr_put *put);
 
 static struct gr_put *find(struct gr_node *node, uint64_t id)
 {
     return gr_call_find(node, GR_CALL_PUT, id);
-}
-
-// An increment: an owner runs it when he draws its dot (replica/count.c).
-static bool adds(const struct gr_put *put)
-{
-    return put->add != GR_ADD_NOTHING;
-}
-
-static void stop_watching(struct gr_node *node, struct gr_put *put)
-{
-    if (put->watches)
-        gr_reach_watch(node, put->target, false);
-    put->watches = false;
 }
 
 // ---- answering -----------------------------------------------------------------------------
@@ -88,7 +69,6 @@ static void answer(struct gr_node *node, struct gr_put *put, enum gr_outcome out
     gr_assert(!put->answered && (outcome == GR_DONE) == (err == GR_OK));
     gr_assert(outcome != GR_REJECTED || put->state != GR_PUT_SENT); // put-1
     put->answered = true;
-    stop_watching(node, put);
     put->acks_told = acks;
     put->durable_told = put->quorum.durable;
     if (outcome == GR_INDETERMINATE) {
@@ -106,6 +86,7 @@ static void answer(struct gr_node *node, struct gr_put *put, enum gr_outcome out
         .err = err,
         .acks = acks,
         .primaries = put->quorum.primary,
+        .confirmations = put->is_unconfirmed ? 0 : put->quorum.primary,
         .needed = gr_need_total(&put->need),
         .quorum = put->write.w,
         .reached = reached(put, acks),
@@ -113,19 +94,14 @@ static void answer(struct gr_node *node, struct gr_put *put, enum gr_outcome out
         .durable_needed = put->write.dw,
         .disk_full = put->disk_full,
         .timeout = put->timeout,
-        .written = outcome == GR_DONE && put->add != GR_ADD_TICKET,
-        .once = put->dot,
+        .written = outcome == GR_DONE,
         .record = {.context = put->context},
         .now = node->wall,
         .expires = put->write.expires,
-        .old_value = put->shown,
     };
-    gr_number sum;
-    if (adds(put) && gr_number_read_whole(put->shown, &sum))
-        result.integer = (int64_t)(sum / GR_NUMBER_ONE);
-    if (node->stamps != NULL && !adds(put) && source_has(node, put))
+    if (node->stamps != NULL && source_has(node, put))
         put->call.asker.stamps = false;
-    gr_asker_tell(node, &put->call.asker, &result, settled);
+    gr_put_tell(node, put, &result, settled);
     gr_pending_remove(node, &put->pending);
 }
 
@@ -133,7 +109,7 @@ static void answer(struct gr_node *node, struct gr_put *put, enum gr_outcome out
 static void finish(struct gr_node *node, struct gr_put *put, enum gr_outcome outcome,
     enum gr_err err, uint8_t acks)
 {
-    gr_assert(outcome != GR_DONE || put->add == GR_ADD_TICKET || gr_quorum_met(&put->quorum));
+    gr_assert(outcome != GR_DONE || gr_quorum_met(&put->quorum));
     answer(node, put, outcome, err, acks, true);
     gr_call_free(node, &put->call);
 }
@@ -152,8 +128,6 @@ static void release(struct gr_node *node, struct gr_put *put)
     put->write.value = gr_bytes(NULL, 0);
     put->write.context = put->context = GR_CONTEXT_NOTHING;
     put->write.shares = put->write.draft = GR_RECORD_NOTHING;
-    put->write.count = NULL;
-    put->shown = gr_bytes(NULL, 0);
     put->delta = GR_RECORD_NOTHING;
 }
 
@@ -197,18 +171,7 @@ static bool on_own_drawn(struct gr_node *node, struct gr_keyop *op, const struct
     struct gr_put *put = find(node, op->call);
     (void)ret_err;
     put->blocked = false;
-    if (put->add == GR_ADD_TICKET) {
-        gr_dots_give(node, op, drawn);
-        put->dot = drawn->dot;
-        finish(node, put, GR_DONE, GR_OK, 0);
-        return false;
-    }
     op->dot = drawn->dot;
-    if (adds(put)) {
-        put->shown = gr_arena_copy(&put->call.arena, drawn->shown);
-        *ret = gr_record_copy(&put->call.arena, &drawn->written, false);
-        return true;
-    }
     *ret = gr_compose(node, put, drawn);
     return true;
 }
@@ -284,8 +247,10 @@ static enum gr_err draw_here(struct gr_node *node, struct gr_put *put)
     if (op == NULL)
         return GR_ERR_BUSY;
     take_over(put, op);
-    if (adds(put) || !gr_record_empty(&put->write.draft))
-        op->scope = gr_compose_scope(node, &op->arena, put, &op->draw);
+    if (!gr_record_empty(&put->write.draft)) {
+        struct gr_scope scope = gr_steps_scope(node, &op->arena, &put->write.draft); // folder-4
+        op->scope = gr_scope_copy(&op->arena, &scope);
+    }
     return gr_replica_submit(node, op); // may already have answered and freed the put
 }
 
@@ -320,9 +285,6 @@ static bool ask(struct gr_node *node, struct gr_put *put, int position)
         .key = put->key,
         .draw = gr_compose_draw(put)};
     bool sent = gr_node_send(node, put->target, &message);
-    put->watches = sent && adds(put);
-    if (put->watches)
-        gr_reach_watch(node, put->target, true);
     put->awaited |= (uint8_t)(sent << position);
     return sent;
 }
@@ -363,12 +325,10 @@ static enum gr_err sign(struct gr_node *node, struct gr_put *put, enum gr_err wh
 // When another way is tried, or the put ends. This node's own store is given as long as there is.
 static struct gr_instant late_at(const struct gr_node *node, const struct gr_put *put)
 {
-    bool issues = put->add == GR_ADD_TICKET; // put-11
-    if (put->awaited == 0 || (put->target == node->config.self && !put->blocked) ||
-        (adds(put) && !issues))
+    if (put->awaited == 0 || (put->target == node->config.self && !put->blocked))
         return put->call.deadline;
     struct gr_instant hedge =
-        put->blocked || issues
+        put->blocked
             ? gr_instant_after(put->sent_at, node->config.failover_timeout)
             : gr_hedge_at(node, put->target, GR_ASK_DRAW, put->sent_at, put->call.deadline, true);
     return hedge.ns < put->call.deadline.ns ? hedge : put->call.deadline;
@@ -400,10 +360,6 @@ static void next_owner(struct gr_node *node, struct gr_put *put, enum gr_err why
         gr_call_free(node, &put->call);
         return;
     }
-    if (adds(put)) {
-        next_counter(node, put, why);
-        return;
-    }
     bool hopeless = gr_err_info(why)->class == GR_CLASS_CALLER || why == GR_ERR_TIMEOUT;
     for (int next; !hopeless && (next = best_owner(node, put)) >= 0;)
         if (ask(node, put, next)) {
@@ -415,50 +371,6 @@ static void next_owner(struct gr_node *node, struct gr_put *put, enum gr_err why
     if (err == GR_OK || (put->awaited != 0 && !hopeless))
         return;
     finish(node, put, GR_REJECTED, err == GR_ERR_UNREACHABLE ? why : err, 0);
-}
-
-// put-7. The first owner that is there; another one only if it is certain that nothing was counted.
-static void next_counter(struct gr_node *node, struct gr_put *put, enum gr_err why)
-{
-    stop_watching(node, put);
-    if (why == GR_ERR_READ_FIRST && put->write.count->read_first(node, put)) {
-        gr_call_free(node, &put->call);
-        return;
-    }
-    put->doubted |= why == GR_ERR_NO_TICKET;
-    bool hopeless = gr_err_info(why)->class == GR_CLASS_CALLER || why == GR_ERR_TIMEOUT ||
-                    why == GR_ERR_KEY_LOCKED; // lock-6
-    for (uint8_t turn = 0; turn < 2 * put->list.n && !hopeless; turn++) {
-        uint8_t i = turn % put->list.n;
-        uint16_t voter = put->list.voter[i];
-        bool self = voter == node->config.self;
-        if ((turn == i && gr_health_counts_last(node, voter)) || (put->tried >> i & 1) ||
-            !(put->list.held >> i & 1) || !gr_reach_is_reachable(node, voter) ||
-            (!self && node->peer[voter].draining) || (self && !gr_put_may_draw(node, &put->list)))
-            continue;
-        if (!self && ask(node, put, i)) {
-            gr_timer_set(&node->timers, &put->call.timer, late_at(node, put));
-            return;
-        }
-        put->tried |= (uint8_t)(1u << i);
-        if (!self)
-            continue;
-        put->target = voter;
-        put->awaited |= (uint8_t)(1u << i);
-        enum gr_err err = draw_here(node, put);
-        if (err == GR_OK)
-            return; // it may have been answered, and be gone
-        put->awaited &= (uint8_t)~(1u << i);
-        why = err;
-    }
-    if (put->add == GR_ADD_TICKET && put->awaited != 0 && !hopeless) // put-11
-        return;
-    // Only the owner that issued the token gets as far as the value, and it has not counted it.
-    bool certain = why == GR_ERR_OLD_TICKET || gr_err_info(why)->class == GR_CLASS_CALLER;
-    if (put->doubted && !certain)
-        finish(node, put, GR_INDETERMINATE, GR_ERR_NO_TICKET, 0);
-    else
-        finish(node, put, GR_REJECTED, why, 0);
 }
 
 // The position of one who may still draw the dot, or -1.
@@ -475,21 +387,15 @@ void gr_put_on_drawn(struct gr_node *node, uint16_t peer, const struct gr_messag
     struct gr_put *put = find(node, message->id);
     int position = put == NULL ? -1 : awaited(put, peer);
     if (position < 0) {
-        if (message->status == GR_OK && message->drawn.shown.size == 0) // else it is counted there
+        if (message->status == GR_OK)
             gr_compose_send_unused(node, put, &message->key, &message->drawn.dot);
         return;
     }
     put->awaited &= (uint8_t)~(1u << position);
-    stop_watching(node, put);
     if (peer == put->target)
         gr_peer_answered(node, peer, GR_ASK_DRAW, put->sent_at);
     if (message->status != GR_OK) {
         next_owner(node, put, message->status);
-        return;
-    }
-    if (put->add == GR_ADD_TICKET) {
-        put->dot = message->drawn.dot;
-        finish(node, put, GR_DONE, GR_OK, 0);
         return;
     }
     node->partition[put->partition].doubtful |= message->drawn.doubtful; // absence-10
@@ -497,11 +403,7 @@ void gr_put_on_drawn(struct gr_node *node, uint16_t peer, const struct gr_messag
         .seen = message->drawn.context,
         .above = message->drawn.above,
         .shares = message->drawn.record};
-    if (adds(put))
-        put->shown = gr_arena_copy(&put->call.arena, message->drawn.shown);
-    struct gr_record delta = adds(put)
-                                 ? gr_record_copy(&put->call.arena, &message->drawn.record, false)
-                                 : gr_compose(node, put, &drawn);
+    struct gr_record delta = gr_compose(node, put, &drawn);
     gr_sloppy_start(node, put, put->list.n, &drawn.dot, &delta);
 }
 
@@ -517,21 +419,7 @@ void gr_put_on_link_down(struct gr_node *node, struct gr_call *call, uint16_t pe
     if (position < 0)
         return;
     put->awaited &= (uint8_t)~(1u << position);
-    bool counts = adds(put) && put->add != GR_ADD_TICKET;
-    if (counts && put->write.count->once.counter != 0)
-        next_owner(node, put, GR_ERR_NO_TICKET);
-    else if (counts)
-        finish(node, put, GR_INDETERMINATE, GR_ERR_WRITE_QUORUM, 0); // put-7
-    else
-        next_owner(node, put, GR_ERR_UNREACHABLE);
-}
-
-// put-7. The owner that was asked to execute an increment may never reply.
-void gr_put_on_silence(struct gr_node *node, struct gr_call *call, uint16_t peer)
-{
-    gr_assert(call->kind == GR_CALL_PUT);
-    if (((struct gr_put *)call)->watches)
-        gr_put_on_link_down(node, call, peer);
+    next_owner(node, put, GR_ERR_UNREACHABLE);
 }
 
 // ---- beginning and end ---------------------------------------------------------------------
@@ -545,7 +433,7 @@ static void draw_is_late(struct gr_node *node, struct gr_put *put)
         return;
     gr_hedge_spend(node);
     at = put->call.deadline;
-    at.ns = GR_MIN(at.ns, node->now.ns + node->config.failover_timeout.ns); // put-12
+    at.ns = GR_MIN(at.ns, node->now.ns + node->config.failover_timeout.ns); // put-7
     gr_timer_set(&node->timers, &put->call.timer, at);
     next_owner(node, put, GR_ERR_UNREACHABLE);
 }
@@ -583,17 +471,15 @@ void gr_put_timer(struct gr_node *node, struct gr_call *call)
     }
     if (put->spread_until.ns == 0 && gr_call_goes_on(node, call, heard(node, put))) {
         gr_timer_set(&node->timers, &call->timer, call->deadline);
-        if (put->state == GR_PUT_WAITING && !adds(put)) { // put-12
+        if (put->state == GR_PUT_WAITING) { // put-7
             put->tried &= (uint8_t)~put->awaited;
             draw_is_late(node, put);
         }
         return;
     }
-    bool asked = adds(put) && put->add != GR_ADD_TICKET &&
-                 (put->target != node->config.self || put->doubted); // put-7
-    if (put->state == GR_PUT_SENT && gr_quorum_met(&put->quorum))    // reset-3, put_spread-3
+    if (put->state == GR_PUT_SENT && gr_quorum_met(&put->quorum)) // reset-3, put_spread-3
         finish(node, put, GR_DONE, GR_OK, put->quorum.yes);
-    else if (put->state == GR_PUT_SENT || asked)
+    else if (put->state == GR_PUT_SENT)
         finish(node, put, GR_INDETERMINATE, GR_ERR_WRITE_QUORUM, put->quorum.yes);
     else
         finish(node, put, GR_REJECTED, put->blocked ? GR_ERR_KEY_LOCKED : GR_ERR_TIMEOUT, 0);
@@ -655,7 +541,6 @@ static struct gr_put *begin(struct gr_node *node, const struct gr_asker *asker,
     gr_arena_reserve(&put->call.arena, bytes + key->key.size + key->bucket.size + 512);
     put->key = gr_key_copy(&put->call.arena, key);
     put->write = gr_compose_copy(&put->call.arena, write);
-    put->add = write->count == NULL ? GR_ADD_NOTHING : write->count->add;
     put->partition = partition;
     put->list = list;
     put->timeout = timeout;
@@ -687,7 +572,7 @@ void gr_put_start(struct gr_node *node, const struct gr_asker *asker, const stru
     enum gr_err err = GR_ERR_UNREACHABLE;
     if (write->ownerless) {
         put->tried = UINT8_MAX; // only this node can assign the dots of its shares
-    } else if (gr_put_may_draw(node, &put->list) && !adds(put)) {
+    } else if (gr_put_may_draw(node, &put->list)) {
         await_self(node, put);
         err = draw_here(node, put);
         if (err != GR_OK)
@@ -695,6 +580,20 @@ void gr_put_start(struct gr_node *node, const struct gr_asker *asker, const stru
     }
     if (err != GR_OK)
         next_owner(node, put, err);
+}
+
+void gr_put_send(struct gr_node *node, const struct gr_asker *asker, const struct gr_key *key,
+    const struct gr_write *quorums, const struct gr_dot *dot, const struct gr_record *delta,
+    struct gr_span timeout)
+{
+    struct gr_put *put = begin(node, asker, key, quorums, timeout);
+    if (put == NULL)
+        return;
+    struct gr_record copy = gr_record_copy(&put->call.arena, delta, false);
+    gr_sloppy_start(node, put, put->list.n, dot, &copy);
+    if (put->kept != GR_COPY_ABSENT)
+        gr_sloppy_on_ack(node, put, node->config.self,
+            &(struct gr_message){.type = GR_MSG_ACK, .ack.durable = put->kept == GR_COPY_SYNCED});
 }
 
 bool gr_put_adopt(struct gr_node *node, const struct gr_asker *asker, struct gr_keyop *op,

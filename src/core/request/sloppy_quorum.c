@@ -404,6 +404,7 @@ void gr_sloppy_on_own_vote(struct gr_node *node, struct gr_put *put, bool durabl
 void gr_sloppy_on_ack(
     struct gr_node *node, struct gr_put *put, uint16_t peer, const struct gr_message *message)
 {
+    put->is_unconfirmed |= message->ack.has_other_stamp;
     on_answer(node, put, peer, message->status, message->ack.durable);
 }
 

@@ -13,11 +13,13 @@ static void on_kept_here(
     struct gr_put *put = gr_call_find(node, GR_CALL_PUT, op->call);
     if (put == NULL)
         return;
-    if (put->inside)
+    if (put->inside) {
         put->refused = err;
-    else
-        gr_sloppy_on_ack(node, put, node->config.self,
-            &(struct gr_message){.type = GR_MSG_ACK, .status = err, .ack.durable = durable});
+        put->kept = err != GR_OK ? GR_COPY_ABSENT : durable ? GR_COPY_SYNCED : GR_COPY_STORED;
+        return;
+    }
+    gr_sloppy_on_ack(node, put, node->config.self,
+        &(struct gr_message){.type = GR_MSG_ACK, .status = err, .ack.durable = durable});
 }
 
 static const struct gr_keyop_to to_here = {.stored = on_kept_here};
@@ -73,6 +75,7 @@ static bool send_delta(struct gr_node *node, struct gr_put *put, uint16_t member
             .doubtful = node->partition[put->partition].doubtful, // absence-10
             .owed_to = of_list ? 0 : node->ring->member[owner].id,
             .degraded = put->write.degraded,
+            .stamp = put->write.stamp,
             .relay_list = relay,
             .relay_count = relay_count}};
     message.delta.without_values =

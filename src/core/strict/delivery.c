@@ -1,6 +1,7 @@
 // Keeps the pending writes of a term, and sends the chosen ones to the replicas.
 //
-//   delivery-1  A write reaches no replica before it is chosen.
+//   delivery-1  A write reaches no replica before it is chosen. One that `follows` also waits until all
+//       earlier ones are settled.
 //   delivery-2  It is settled when a majority of the replicas has synced it, this node has tried to apply it, and
 //       all earlier writes are settled. Until then it is sent again, after a delay that doubles. No hint is stored for it.
 //   delivery-3  Commands of its key wait until this node's replica has it.
@@ -20,6 +21,7 @@ struct delivery {
     struct gr_term *term; // NULL once it is settled
     struct gr_strict_write write;
     struct gr_latch *latch; // delivery-3, or NULL
+    bool follows;
     size_t weight;
     struct gr_span work;
     struct gr_preference list;
@@ -45,9 +47,23 @@ size_t gr_strict_weight(const struct gr_key *key, const struct gr_record *write)
            ITEM_BYTES * items;
 }
 
-void gr_delivery_add(struct gr_node *node, struct gr_term *term,
-    const struct gr_strict_write *write, bool holds_key, const struct gr_asker *later)
+size_t gr_strict_value_bytes(const struct gr_record *write)
 {
+    size_t bytes = 0;
+    for (struct gr_siblings all = {.of = write}; gr_siblings_next(&all);)
+        bytes += all.at->value.size;
+    return bytes;
+}
+
+bool gr_term_adds(struct gr_node *node, const struct gr_record *write)
+{
+    return gr_replica_lacks_space(node, write, NULL) || gr_change_adds(write, NULL);
+}
+
+void gr_delivery_add(struct gr_node *node, struct gr_term *term,
+    const struct gr_strict_write *write, const struct gr_proposal *proposal)
+{
+    const struct gr_asker *later = proposal != NULL ? proposal->later : NULL;
     struct delivery *delivery = gr_call_new(node, GR_CALL_DELIVERY, sizeof *delivery,
         later != NULL ? later : &(struct gr_asker){0}, node->config.write_timeout);
     struct gr_arena *arena = &delivery->call.arena;
@@ -62,7 +78,8 @@ void gr_delivery_add(struct gr_node *node, struct gr_term *term,
     term->weight += delivery->weight;
     delivery->work = gr_node_write_work(node, &write->delta);
     term->work.ns += delivery->work.ns;
-    if (!holds_key || !GR_RULE(node, STRICT_KEY_UNHELD))
+    delivery->follows = proposal != NULL && proposal->follows;
+    if (proposal == NULL || !GR_RULE(node, STRICT_KEY_UNHELD))
         return;
     delivery->latch = gr_latch_of(node, &write->key);
     gr_assert(!delivery->latch->is_agreeing);
@@ -183,6 +200,12 @@ static void send(struct gr_node *node, struct gr_term *term, struct delivery *de
             .doubtful = node->partition[term->partition].doubtful, // absence-10
             .record = write->delta,
             .dot = {GR_STRICT_ACTOR, write->number}}};
+    if (is_first)
+        gr_node_emit(node, &(struct gr_effect){.type = GR_EFFECT_NAMED,
+                               .named = &(struct gr_named){.key = write->key,
+                                   .dot = delta.delta.dot,
+                                   .agreed = &write->delta,
+                                   .is_chosen = true}});
     bool spares_low = is_first && !gr_term_lacks_space(node, term);
     for (uint8_t i = 0; i < 2 * list.n; i++) {
         uint16_t member = i < list.n ? list.voter[i] : list.member[i - list.n];
@@ -215,6 +238,8 @@ void gr_delivery_go_on(struct gr_node *node, struct gr_term *term)
     for (struct delivery *delivery = delivery_of(term->writes.first);
         delivery != NULL && delivery->write.number <= chosen;
         delivery = delivery_of(delivery->link.after)) {
+        if (delivery->follows && settled < delivery->write.number - 1) // delivery-1
+            break;
         if (!is_done(node, delivery) && gr_instant_reached(node->now, delivery->resend_at))
             send(node, term, delivery);
         if (is_done(node, delivery))

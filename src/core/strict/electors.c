@@ -35,7 +35,6 @@ static void take_promise(struct gr_node *node, struct gr_term *term, struct gr_e
     const struct gr_strict_state *state)
 {
     elector->has_promised = true;
-    elector->has_state = state != NULL;
     if (state == NULL || term->stage != GR_TERM_PREPARES ||
         !gr_strict_state_is_later(state, &term->state) ||
         (term->state.sequence > 0 && !GR_RULE(node, STRICT_FIRST_ADOPTED)))
@@ -46,8 +45,11 @@ static void take_promise(struct gr_node *node, struct gr_term *term, struct gr_e
 
 void gr_electors_on_vote(struct gr_node *node, uint16_t peer, const struct gr_message *message)
 {
-    bool is_known = node->strict != NULL && message->vote.partition < node->ring->partitions;
-    struct gr_term *term = is_known ? node->strict->partition[message->vote.partition].term : NULL;
+    if (node->strict == NULL || message->vote.partition >= node->ring->partitions)
+        return;
+    struct gr_strict_partition *at = &node->strict->partition[message->vote.partition];
+    struct gr_term *term =
+        at->site_term != NULL && at->site_term->question == message->id ? at->site_term : at->term;
     if (term == NULL)
         return;
     struct gr_elector *elector = gr_elector_of(node, term, peer);
@@ -56,12 +58,11 @@ void gr_electors_on_vote(struct gr_node *node, uint16_t peer, const struct gr_me
     elector->vote.is_low = vote->is_low; // Most rounds end before their last vote.
     if (message->id == 0 || (message->id != term->question && message->id != term->round))
         return;
-    if (peer != node->config.self) {
-        node->peer[peer].heard = node->now;
+    if (peer != node->config.self)
         gr_reach_alive(node, peer);
-    }
+    if (peer != node->config.self && term->stage > GR_TERM_PREPARES) // call-1
+        node->peer[peer].heard = node->now;
     gr_term_wake(node, term, 0);
-    struct gr_strict_partition *at = &node->strict->partition[message->vote.partition];
     at->highest_epoch = GR_MAX(at->highest_epoch, vote->promised.number);
     term->is_opposed |= status == GR_ERR_NOT_COORDINATOR;
     elector->is_busy = status == GR_ERR_KEY_LOCKED;

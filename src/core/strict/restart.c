@@ -2,9 +2,12 @@
 //
 //   restart-1  A partition refuses if all members have promised and no state has a majority, or if a replica has
 //       a write beyond that state. It also refuses if no replica has all settled writes and exchanges cannot help.
-//   restart-2  A first state is created only while no pattern has ever been strict, and only if every member has
-//       promised and has none.
-//   restart-3  A refusing partition restarts if the operator accepts the loss, or if every store is in memory.
+//   restart-2  A first state is created only if every member has promised, and none has a state or knows an
+//       agreed dot. No pattern may ever have been strict, and no store salvaged. Numbers would otherwise be used
+//       twice. All members get that state, so that they remember it if the owners lose their disks.
+//       A member that is decommissioned and stopped does not count.
+//   restart-3  A refusing partition restarts by itself if no pattern is strict, or if every store is in memory.
+//       Otherwise the operator must accept the loss.
 //       All replicas must first have the same writes.
 //   restart-4  The new state keeps the pending writes that the replicas lack. Its last number is far above every
 //       number that can have been used. This node's clock closes the gaps, and exchanges spread that.
@@ -18,6 +21,21 @@
 
 enum { GAP_BITS = 32, BITS_PER_SECOND = 24 };
 
+bool gr_restart_is_automatic(const struct gr_node *node)
+{
+    return node->config.is_volatile || !gr_patterns_have(&node->patterns, GR_PATTERN_STRICT, NULL);
+}
+
+// restart-2. A former owner drops its replica only when it is no voter any more (upkeep-3).
+bool gr_restart_has_left(const struct gr_node *node, uint16_t member, uint32_t partition)
+{
+    const struct gr_member *about = &node->ring->member[member];
+    return about->gone ||
+           (about->out && member != node->config.self && !gr_reach_is_reachable(node, member) &&
+               node->holding[member].ring == node->ring_digest &&
+               !gr_holder_says(node, member, partition));
+}
+
 void gr_restart_set_refusing(struct gr_node *node, uint32_t partition, bool is_refusing)
 {
     struct gr_strict_partition *at = gr_strict_of(node, partition);
@@ -27,17 +45,27 @@ void gr_restart_set_refusing(struct gr_node *node, uint32_t partition, bool is_r
     at->is_refusing = is_refusing;
     node->stats.strict_refusing += is_refusing ? 1 : -1U;
     gr_upkeep_wake(node, 0);
-    if (is_refusing && !node->config.is_volatile)
-        gr_node_emit(node, &(struct gr_effect){.type = GR_EFFECT_LOG,
-                               .partition = partition,
-                               .text = "strict keys are refused, because a majority of the voters' "
-                                       "disks or all copies of a write are lost"});
+    if (is_refusing && !gr_restart_is_automatic(node))
+        gr_node_emit(node,
+            &(struct gr_effect){.type = GR_EFFECT_LOG,
+                .partition = partition,
+                .text =
+                    "strict keys and conditional commands are refused, because a majority of the voters' "
+                    "disks or all copies of a write are lost"});
 }
 
 bool gr_node_is_refusing(const struct gr_node *node, uint32_t partition)
 {
     gr_assert(partition < node->ring->partitions);
     return node->strict != NULL && node->strict->partition[partition].is_refusing;
+}
+
+bool gr_node_lacks_voters(const struct gr_node *node)
+{
+    for (uint32_t p = 0; node->strict != NULL && p < node->ring->partitions; p++)
+        if (node->strict->partition[p].row.state.sequence == 0 && gr_holder_owns(node, p))
+            return true;
+    return false;
 }
 
 // The member whose writes differ from this node's and that has the most of them, or -1.
@@ -75,7 +103,7 @@ static bool are_replicas_final(const struct gr_node *node, struct gr_term *term)
         const struct gr_elector *elector = gr_elector_of(node, term, m);
         bool matters = elector->is_asked ||
                        (!node->ring->member[m].gone && gr_holder_says(node, m, term->partition));
-        if (matters &&
+        if (matters && !gr_restart_has_left(node, m, term->partition) &&
             (!elector->has_answered || elector->has_refused || elector->vote.replica.is_lacking))
             return false;
     }
@@ -90,13 +118,23 @@ bool gr_restart_are_lost(const struct gr_node *node, struct gr_term *term, uint6
            find_source(node, term) < 0;
 }
 
+uint64_t gr_restart_highest(const struct gr_term *term)
+{
+    uint64_t highest = 0;
+    for (uint16_t m = 0; m < term->elector_count; m++)
+        if (term->elector[m].has_promised)
+            highest = GR_MAX(highest, term->elector[m].vote.replica.highest);
+    return highest;
+}
+
 // restart-3.
 static bool may_restart(struct gr_node *node, const struct gr_term *term)
 {
     bool is_volatile = true;
     for (uint16_t m = 0; m < term->elector_count; m++)
         is_volatile &= !term->elector[m].has_promised || term->elector[m].vote.is_volatile;
-    return is_volatile || gr_strict_of(node, term->partition)->accepts_loss ||
+    return is_volatile || !gr_patterns_have(&node->patterns, GR_PATTERN_STRICT, NULL) ||
+           gr_strict_of(node, term->partition)->accepts_loss ||
            !GR_RULE(node, STRICT_RESTARTS_UNASKED);
 }
 
@@ -132,7 +170,7 @@ static void skip_numbers(struct gr_node *node, struct gr_term *term)
                 &(struct gr_dot){GR_STRICT_ACTOR, pending[i].number}))
             pending[kept++] = pending[i];
     state->pending_count = kept;
-    uint64_t known = GR_MAX(state->last, gr_voter_summarize(node, term->partition).highest);
+    uint64_t known = GR_MAX(state->last, gr_restart_highest(term));
     uint64_t by_time = (uint64_t)GR_MIN(node->wall.ms / 1000, (int64_t)UINT32_MAX)
                        << BITS_PER_SECOND;
     state->last = GR_MAX(known + (UINT64_C(1) << GAP_BITS), by_time) +
@@ -146,7 +184,7 @@ bool gr_restart_finish(struct gr_node *node, struct gr_term *term, struct gr_str
 {
     term->has_gaps = false;
     if (node->store != GR_OK || !gr_holder_owns(node, term->partition) ||
-        !gr_election_is_fit(node, term->partition, 0))
+        !gr_election_is_fit(node, term->partition, GR_USE_STRICT, 0))
         return false;
     close_gaps(node, term, &state);
     return true;
@@ -157,7 +195,7 @@ static bool is_ready(struct gr_node *node, struct gr_term *term)
 {
     return node->store == GR_OK && !gr_restart_want_exchange(node, term) &&
            are_replicas_final(node, term) && gr_holder_owns(node, term->partition) &&
-           gr_election_is_fit(node, term->partition, 0);
+           gr_election_is_fit(node, term->partition, GR_USE_STRICT, 0);
 }
 
 // restart-6. The last number is in a gap.
@@ -176,7 +214,9 @@ enum gr_err gr_restart_make_state(struct gr_node *node, struct gr_term *term)
     struct gr_voter_set owners;
     if (!gr_electors_owners(node, term, &owners) || state->ring > node->ring->version)
         return GR_ERR_STRICT_QUORUM;
-    bool is_first = state->sequence == 0 && gr_patterns_horizon(&node->patterns) == 0; // restart-2
+    bool is_first = state->sequence == 0 && gr_patterns_horizon(&node->patterns) == 0 &&
+                    gr_restart_highest(term) == 0 &&
+                    term->epoch.number < GR_EPOCH_SALVAGED; // restart-2
     if (!is_first) {
         gr_restart_set_refusing(node, term->partition, true);
         if (!may_restart(node, term))
@@ -184,9 +224,11 @@ enum gr_err gr_restart_make_state(struct gr_node *node, struct gr_term *term)
         if (!is_ready(node, term))
             return GR_ERR_NOT_COORDINATOR;
         skip_numbers(node, term);
-        gr_node_emit(node, &(struct gr_effect){.type = GR_EFFECT_LOG,
-                               .partition = term->partition,
-                               .text = "strict keys are served again, from the remaining copies"});
+        gr_node_emit(node,
+            &(struct gr_effect){.type = GR_EFFECT_LOG,
+                .partition = term->partition,
+                .text =
+                    "a majority of the voters or an agreed write was lost; conditional commands are served again, from the remaining copies"});
     }
     state->voters = owners;
     state->next.count = 0;

@@ -1,8 +1,8 @@
-// The agreement on strict writes: Paxos on one row per partition (docs/internals/strict.md).
+// The agreement on writes: Paxos on one row per partition (docs/internals/strict.md).
 //
 // A coordinator's time in office in one partition is a term. A command uses it in three steps:
 //
-//   gr_term_enter -> read this node's replica -> (gr_term_write ->) gr_term_await -> reply
+//   gr_term_enter -> read the key -> (gr_term_write ->) gr_term_await -> reply
 #ifndef GR_CORE_STRICT_STRICT_H
 #define GR_CORE_STRICT_STRICT_H
 
@@ -25,10 +25,18 @@ static inline void gr_strict_wait_cancel(struct gr_strict_wait *wait)
         gr_list_remove(wait->list, &wait->link);
 }
 
+// What a command needs a term for. Each use needs more of this node's replica than the one before (term-4).
+enum gr_term_use {
+    GR_USE_SITE, // It orders the commands of one site, and is separate from the partition's term.
+    GR_USE_ORDINARY,
+    GR_USE_STRICT,
+};
+
 // What a command asks of an election.
 struct gr_candidacy {
-    uint8_t avoided;   // strict_search-3: a bit for each position of the preference list
-    bool is_preferred; // strict_search-3
+    enum gr_term_use use;
+    uint8_t avoided;   // search-3: a bit for each position of the preference list
+    bool is_preferred; // search-3
     bool insists;      // election-3
     bool is_urgent;    // election-5
 };
@@ -38,30 +46,62 @@ struct gr_term;
 // ---- term.c ------------------------------------------------------------------------------------
 
 // The term in which a command may read this node's replica now, or NULL (term-4). `has_locks`: its transaction has.
-struct gr_term *gr_term_serving(struct gr_node *node, uint32_t partition, bool has_locks);
+struct gr_term *gr_term_serving(
+    struct gr_node *node, uint32_t partition, enum gr_term_use use, bool has_locks);
 // There is no such term. With GR_OK, `wait` waits for an election.
 [[nodiscard]] enum gr_err gr_term_enter(struct gr_node *node, uint32_t partition,
     const struct gr_candidacy *candidacy, struct gr_strict_wait *wait);
 // No other term has it, and it is not 0.
 uint64_t gr_term_id(const struct gr_term *term);
+// term-3. It is 0 while only a round can confirm the term.
+gr_term_stamp gr_term_stamp_of(const struct gr_node *node, const struct gr_term *term);
+// term-3. That many answers to a read, or acknowledgements of a write, have shown the stamp. They include this node.
+bool gr_term_is_confirmed_by(
+    const struct gr_node *node, const struct gr_term *term, uint8_t count, bool are_acks);
+// A voter has shown another stamp. It has missed the election, or has promised a later one.
+void gr_term_refresh(struct gr_node *node, struct gr_term *term);
+// term-4. This node's replica and `others`, which may be NULL, together have all settled writes.
+bool gr_term_is_covered(
+    const struct gr_node *node, const struct gr_term *term, const struct gr_clock *others);
+bool gr_term_reaches_majority(const struct gr_node *node, struct gr_term *term);
+// term-6. It yields to no particular node.
+void gr_term_step_down(struct gr_node *node, struct gr_term *term);
+// A majority of the replicas has all writes up to this number.
+uint64_t gr_term_settled(const struct gr_term *term);
 // The dot of the latest chosen write. Its counter may be 0.
 struct gr_dot gr_term_chosen(const struct gr_term *term);
 // A majority of the voters is below the disk reserve.
 bool gr_term_lacks_space(const struct gr_node *node, struct gr_term *term);
-// Writes of that gr_strict_weight may share a commit.
-bool gr_strict_fits(size_t weight);
-// GR_OK if writes of that gr_strict_weight may be added in this step.
-[[nodiscard]] enum gr_err gr_term_admits(const struct gr_term *term, size_t weight);
-// Adds the draft to the next proposal. Commands of that key wait until this replica has it. `later`, which may be
-// NULL, is told the acknowledgements beyond a majority. Returns the number of the write.
-uint64_t gr_term_write(struct gr_node *node, struct gr_term *term, const struct gr_key *key,
-    const struct gr_record *draft, const struct gr_asker *later);
+// Writes of that gr_strict_weight may share a commit. If they change only one key, `value_bytes` are in its values.
+bool gr_strict_fits(const struct gr_node *node, size_t weight, size_t value_bytes);
+// Writes of that gr_strict_weight may be added in this step.
+bool gr_term_has_room(const struct gr_term *term, size_t weight);
+
+struct gr_proposal {
+    const struct gr_key *key;
+    const struct gr_record *draft; // It opens no share.
+    struct gr_request_id id;
+    bool follows; // delivery-1
+    const struct gr_asker
+        *later; // It is told the acknowledgements beyond a majority. It may be NULL.
+};
+
+// Adds the draft to the next proposal. Commands of its key wait until this replica has it. The result is in
+// node->scratch, and borrows from the draft.
+struct gr_strict_write gr_term_write(
+    struct gr_node *node, struct gr_term *term, const struct gr_proposal *proposal);
 // term-9.
 struct gr_span gr_term_patience(const struct gr_node *node, const struct gr_term *term);
 // term-3. With `writes`, the command has added writes in this step.
 void gr_term_await(
     struct gr_node *node, struct gr_term *term, struct gr_strict_wait *wait, bool writes);
 
+// term-6. The term does not yield until the wait is cancelled. `done` is called only if it ends otherwise.
+void gr_term_hold(struct gr_term *term, struct gr_strict_wait *wait);
+// The term that `wait` is holding.
+struct gr_term *gr_term_of_holder(const struct gr_strict_wait *wait);
+// election-7. That member is reachable again, or has not waited for this node.
+void gr_term_on_return(struct gr_node *node, uint16_t member);
 void gr_term_timer(struct gr_node *node, struct gr_timer *timer);
 void gr_term_on_ballot(struct gr_node *node, uint16_t peer, const struct gr_message *message);
 
@@ -72,9 +112,15 @@ uint8_t gr_election_avoided(const struct gr_node *node, uint32_t partition);
 void gr_electors_on_vote(struct gr_node *node, uint16_t peer, const struct gr_message *message);
 // What a write counts for in the limits of ballot.h.
 size_t gr_strict_weight(const struct gr_key *key, const struct gr_record *write);
+// The part of that weight which is in values.
+size_t gr_strict_value_bytes(const struct gr_record *write);
+// execute_reply-2. It needs disk space.
+bool gr_term_adds(struct gr_node *node, const struct gr_record *write);
 void gr_delivery_on_ack(
     struct gr_node *node, struct gr_call *call, uint16_t peer, const struct gr_message *message);
 void gr_voter_on_synced(struct gr_node *node);
+// The key is locked here, or this voter knows a write of it that its replica lacks.
+bool gr_voter_holds_key(struct gr_node *node, const struct gr_key *key);
 
 // ---- upkeep.c ----------------------------------------------------------------------------------
 
@@ -82,6 +128,7 @@ void gr_upkeep_timer(struct gr_node *node);
 // The ring has changed, or the node has loaded its store.
 void gr_upkeep_soon(struct gr_node *node);
 void gr_upkeep_on_ballot(struct gr_node *node, uint16_t peer, const struct gr_message *message);
+void gr_upkeep_on_switchover(struct gr_node *node);
 void gr_upkeep_on_old_copy(struct gr_node *node);
 void gr_upkeep_on_accept_loss(struct gr_node *node);
 // upkeep-3. This node must keep its replica, so that it stays in the cluster.

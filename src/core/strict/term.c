@@ -6,17 +6,19 @@
 //   term-2  One round is in flight at a time, and waiting writes share the next. A round that fails ends the term.
 //       The outcome of its writes is then unknown.
 //   term-3  A reply waits for a round that began after its read, and until the writes that it has made or can have
-//       seen are settled. A round without a new state touches no disk.
-//   term-4  Commands read only this node's replica. It must have all settled writes and the horizon of the
-//       patterns, and must be verified. That is checked at every read, because corruption resets clocks.
+//       seen are settled. A round without a new state touches no disk. Answers with the term's stamp replace the
+//       round: those of a majority to a read, or with up to three voters, a majority's acknowledgements of a write.
+//   term-4  The replicas that a command reads must together have all settled writes. For a strict key that is only
+//       this node's, which must also be verified and have the horizon of the patterns. That is checked at every
+//       read, because corruption resets clocks.
 //   term-5  A settled write leaves the state with the next proposal, or after TRIM_MS.
-//   term-6  The coordinator yields if it cannot serve, or to a bid once its term is old enough. It takes no new
-//       commands, and ends the term when those that have begun and their locks have ended.
+//   term-6  The coordinator yields if it cannot serve, or to a bid once its term is old enough. A mere preference
+//       does not count while it has locks. It takes no new commands, and ends the term when those that have begun and their locks have ended.
 //   term-7  The voters follow the ring in two proposals: old and new together, then the new alone. The ids come
 //       from the promises of all new owners under that ring, because a node can leave and return with a new row. The
 //       voters never follow an older ring. A former voter is sent the final state only after it is chosen.
 //   term-8  After this node may have missed an election (missed-1), it confirms its epoch before it proposes.
-//       Its commands can then still be refused.
+//       So does a command whose read has met another stamp. The commands can then still be refused.
 //   term-9  The term ends if no write settles for two times write_timeout. While it reaches a majority it waits PATIENCE
 //       timeouts, which are longer for wide writes (wide_write-3).
 //
@@ -32,7 +34,8 @@ enum {
     PREFERRED_AFTER_MS = 10000,
     YIELD_LOOK_MS = 2,
     PATIENCE = 5,
-    UPKEEP_PAUSE_MS = 5
+    UPKEEP_PAUSE_MS = 5,
+    REFRESH_MS = 1000
 };
 
 static void start_wait(struct gr_list *list, struct gr_strict_wait *wait)
@@ -48,16 +51,23 @@ static const struct gr_strict_wait *wait_of(const struct gr_list_node *link)
 
 // ---- beginning and end -------------------------------------------------------------------------
 
+static struct gr_term **slot_of(struct gr_node *node, uint32_t partition, enum gr_term_use use)
+{
+    struct gr_strict_partition *at = gr_strict_of(node, partition);
+    return use == GR_USE_SITE ? &at->site_term : &at->term;
+}
+
 struct gr_term *gr_term_begin(
     struct gr_node *node, uint32_t partition, const struct gr_candidacy *candidacy, bool is_upkeep)
 {
-    struct gr_strict_partition *at = gr_strict_of(node, partition);
-    gr_assert(at->term == NULL);
-    struct gr_term *term = at->term = gr_hook_memory(NULL, sizeof *term);
+    struct gr_term **slot = slot_of(node, partition, candidacy->use);
+    gr_assert(*slot == NULL);
+    struct gr_term *term = *slot = gr_hook_memory(NULL, sizeof *term);
     *term = (struct gr_term){.timer.kind = GR_TIMER_TERM,
         .id = gr_strict_new_id(node),
         .partition = partition,
         .candidacy = *candidacy,
+        .use = GR_MIN(candidacy->use, GR_USE_ORDINARY),
         .is_upkeep = is_upkeep};
     node->strict->upkeep_terms += is_upkeep;
     gr_term_wake(node, term, 0);
@@ -76,7 +86,13 @@ static void end_upkeep(struct gr_node *node, struct gr_term *term)
 // term-2.
 void gr_term_end(struct gr_node *node, struct gr_term *term, enum gr_err err)
 {
-    gr_strict_of(node, term->partition)->term = NULL;
+    struct gr_strict_partition *at = gr_strict_of(node, term->partition);
+    *slot_of(node, term->partition, term->use) = NULL;
+    if (term->use != GR_USE_SITE && term->stage != GR_TERM_SERVES &&
+        err != GR_ERR_NOT_COORDINATOR) {
+        at->failed = node->now;
+        at->failed_marks = node->missed.marks;
+    }
     end_upkeep(node, term);
     gr_timer_stop(&node->timers, &term->timer);
     while (node->sink != NULL && term->writers.first != NULL) {
@@ -86,6 +102,8 @@ void gr_term_end(struct gr_node *node, struct gr_term *term, enum gr_err err)
     }
     while (node->sink != NULL && term->readers.first != NULL)
         gr_strict_wait_end(node, &term->readers, err);
+    while (node->sink != NULL && term->holders.first != NULL)
+        gr_strict_wait_end(node, &term->holders, err);
     while (node->sink != NULL && term->entering.first != NULL)
         gr_strict_wait_end(node, &term->entering, err);
     gr_delivery_abandon(node, term);
@@ -99,7 +117,7 @@ static void adopt(struct gr_node *node, struct gr_term *term)
 {
     struct gr_strict_state *state = &term->state;
     for (uint32_t i = 0; i < state->pending_count && GR_RULE(node, STRICT_PENDING_DROPPED); i++)
-        gr_delivery_add(node, term, &state->pending[i], false, NULL);
+        gr_delivery_add(node, term, &state->pending[i], NULL);
     term->last = state->last;
     term->chosen = term->settled = gr_strict_state_settled(state);
     state->pending = NULL;
@@ -114,12 +132,26 @@ static void adopt(struct gr_node *node, struct gr_term *term)
 // ---- yielding (term-6) -------------------------------------------------------------------------
 
 // term-4.
-static bool is_fit(struct gr_node *node, const struct gr_term *term)
+static bool is_fit(struct gr_node *node, const struct gr_term *term, enum gr_term_use use)
 {
     const struct gr_voter_row *row = &gr_strict_of(node, term->partition)->row;
-    return gr_election_is_fit(node, term->partition, term->settled) &&
-           term->damages == node->partition[term->partition].damages &&
-           gr_epoch_compare(row->promised, term->epoch) <= 0 && !term->is_opposed;
+    return gr_election_is_fit(
+               node, term->partition, use, use == GR_USE_STRICT ? term->settled : 0) &&
+           term->damages == node->partition[term->partition].damages && !term->is_opposed &&
+           (use == GR_USE_SITE || gr_epoch_compare(row->promised, term->epoch) <= 0);
+}
+
+static bool is_reachable(const struct gr_node *node, const struct gr_term *term, uint16_t member,
+    const struct gr_voter_id *voter)
+{
+    (void)term, (void)voter;
+    return gr_reach_is_reachable(node, member);
+}
+
+bool gr_term_reaches_majority(const struct gr_node *node, struct gr_term *term)
+{
+    return term->use == GR_USE_SITE ||
+           gr_electors_have_majority(node, term, &term->state, is_reachable);
 }
 
 static void yield(struct gr_node *node, struct gr_term *term, uint16_t successor)
@@ -139,10 +171,18 @@ void gr_term_step_down(struct gr_node *node, struct gr_term *term)
         yield(node, term, node->config.self);
 }
 
+void gr_term_on_return(struct gr_node *node, uint16_t member)
+{
+    for (uint32_t p = 0; node->strict != NULL && p < node->ring->partitions; p++)
+        if (node->strict->partition[p].site_term != NULL && !node->peer[member].far)
+            gr_term_step_down(node, node->strict->partition[p].site_term);
+}
+
 static bool has_commands(const struct gr_node *node, const struct gr_term *term)
 {
-    return term->readers.count + term->writers.count + term->entering.count > 0 ||
-           node->partition[term->partition].coordination.strict_locks > 0;
+    return term->readers.count + term->writers.count + term->holders.count + term->entering.count >
+               0 ||
+           node->partition[term->partition].coordination.term_locks > 0;
 }
 
 // The status of the answer to a poll.
@@ -154,11 +194,13 @@ static enum gr_err judge_bid(
     if (term->stage != GR_TERM_SERVES || term->is_upkeep)
         return term->is_upkeep ? GR_ERR_KEY_LOCKED : GR_ERR_NOT_COORDINATOR;
     int64_t age_ns = node->now.ns - term->began.ns;
-    bool is_able = is_fit(node, term) && node->config.service == GR_SERVICE_READY &&
-                   node->store == GR_OK && !node->low_space;
+    bool is_able = is_fit(node, term, term->use) && gr_term_reaches_majority(node, term) &&
+                   node->config.service == GR_SERVICE_READY && node->store == GR_OK &&
+                   !node->low_space;
     if (!is_able || term->yields ||
         (bid == GR_BID_NEEDED && age_ns >= node->config.failover_timeout.ns) ||
-        (bid == GR_BID_PREFERRED && age_ns >= gr_span_ms(PREFERRED_AFTER_MS).ns))
+        (bid == GR_BID_PREFERRED && age_ns >= gr_span_ms(PREFERRED_AFTER_MS).ns &&
+            node->partition[term->partition].coordination.term_locks == 0))
         yield(node, term, peer);
     if (!term->yields || term->successor != peer)
         return GR_ERR_NOT_COORDINATOR;
@@ -174,13 +216,29 @@ static void send_vote(struct gr_node *node, uint16_t member, const struct gr_mes
     (void)gr_node_send(node, member, &message);
 }
 
+// election-2.
+static bool uses_claims(const struct gr_node *node, uint32_t partition)
+{
+    const struct gr_coordination *own = &node->partition[partition].coordination;
+    return !gr_node_uses_terms(node) || own->tasks.count > 0 || own->locks > own->term_locks;
+}
+
+static enum gr_err judge_poll(struct gr_node *node, uint16_t peer, const struct gr_msg_ballot *poll)
+{
+    bool is_site = poll->request->kind == GR_BALLOT_SITE_POLL;
+    if (poll->request->ends_claims && uses_claims(node, poll->partition))
+        return GR_ERR_KEY_LOCKED;
+    enum gr_err err = is_site ? gr_election_judge_site(node, peer, poll) : GR_OK;
+    struct gr_term *term = *slot_of(node, poll->partition, is_site ? GR_USE_SITE : GR_USE_ORDINARY);
+    return err != GR_OK ? err : judge_bid(node, term, peer, poll->request->bid);
+}
+
 void gr_term_on_ballot(struct gr_node *node, uint16_t peer, const struct gr_message *message)
 {
-    const struct gr_ballot *ballot = message->ballot.request;
-    struct gr_term *term = gr_strict_of(node, message->ballot.partition)->term;
-    enum gr_err status =
-        ballot->kind == GR_BALLOT_POLL ? judge_bid(node, term, peer, ballot->bid) : GR_OK;
-    gr_voter_vote(node, peer, message, status, send_vote);
+    enum gr_ballot_kind kind = message->ballot.request->kind;
+    bool is_poll = kind == GR_BALLOT_POLL || kind == GR_BALLOT_SITE_POLL;
+    gr_voter_vote(
+        node, peer, message, is_poll ? judge_poll(node, peer, &message->ballot) : GR_OK, send_vote);
 }
 
 // ---- rounds ------------------------------------------------------------------------------------
@@ -219,7 +277,8 @@ static void send_round(struct gr_node *node, struct gr_term *term, bool is_repea
     }
     int64_t pause_ns =
         GR_MAX(gr_span_ms(GR_STRICT_RESEND_MS).ns, node->now.ns - term->round_began.ns);
-    term->resend_at.ns = node->now.ns + GR_MIN(pause_ns, node->config.write_timeout.ns / 4);
+    term->resend_at.ns = node->now.ns + GR_MIN(pause_ns, node->config.write_timeout.ns / 4) +
+                         (term->proposes ? term->work.ns : 0);
 }
 
 static bool is_same_set(const struct gr_voter_set *a, const struct gr_voter_set *b)
@@ -265,18 +324,10 @@ static bool trims(struct gr_node *node, struct gr_term *term)
     return false;
 }
 
-static bool is_reachable(const struct gr_node *node, const struct gr_term *term, uint16_t member,
-    const struct gr_voter_id *voter)
-{
-    (void)term, (void)voter;
-    return gr_reach_is_reachable(node, member);
-}
-
 // term-8.
 static bool is_in_doubt(const struct gr_node *node, struct gr_term *term)
 {
-    return (term->confirmed_marks != node->missed.marks ||
-            !gr_electors_have_majority(node, term, &term->state, is_reachable));
+    return term->confirmed_marks != node->missed.marks || !gr_term_reaches_majority(node, term);
 }
 
 // Begins a round if one is needed.
@@ -286,13 +337,15 @@ static void begin_round(struct gr_node *node, struct gr_term *term)
     bool has_writes = term->last > state->last;
     bool is_doubtful = has_writes && is_in_doubt(node, term);
     term->proposes =
-        state->sequence == 0 ||
-        (!is_doubtful && (change_voters(node, term) || has_writes || trims(node, term)));
+        state->sequence == 0 || (!is_doubtful && (change_voters(node, term) || has_writes ||
+                                                     term->wants_proposal || trims(node, term)));
     if (!term->proposes && !has_writes &&
         (term->readers.last == NULL || wait_of(term->readers.last)->round <= term->rounds))
         return;
     if (term->proposes) {
         state->sequence++;
+        term->wants_proposal = false;
+        term->stamp = gr_voter_stamp(term->epoch, state);
         state->last = term->last;
         term->trimmed = term->settled;
         term->proposed_weight = term->weight;
@@ -316,7 +369,8 @@ static enum gr_err watch_round(struct gr_node *node, struct gr_term *term)
         term->chosen = term->state.last;
         return GR_OK;
     }
-    if (node->now.ns - term->round_began.ns >= node->config.write_timeout.ns + term->work.ns ||
+    if (node->now.ns - GR_MAX(term->round_began.ns, node->resumed_at.ns) >=
+            node->config.write_timeout.ns + term->work.ns ||
         !gr_electors_have_majority(node, term, &term->state, may_accept))
         return term->is_opposed ? GR_ERR_NOT_COORDINATOR : GR_ERR_STRICT_QUORUM;
     if (gr_instant_reached(node->now, term->resend_at))
@@ -324,15 +378,14 @@ static enum gr_err watch_round(struct gr_node *node, struct gr_term *term)
     return GR_OK;
 }
 
-// term-7. The state is chosen, and has no pending writes.
+// term-7, restart-2. The state is chosen, and has no pending writes.
 static void tell_others(struct gr_node *node, struct gr_term *term)
 {
     struct gr_ballot ballot = {
         .kind = GR_BALLOT_PROPOSE, .epoch = term->epoch, .state = &term->state};
     for (uint16_t m = 0; m < term->elector_count; m++) {
         struct gr_elector *elector = &term->elector[m];
-        bool cares = elector->has_state || m == node->config.self;
-        if (!elector->has_promised || !cares || elector->is_told ||
+        if (!elector->has_promised || elector->is_told ||
             gr_strict_state_find(&term->state, node->ring->member[m].id) != NULL)
             continue;
         elector->is_told = true;
@@ -356,7 +409,8 @@ static void begin_serving(struct gr_node *node, struct gr_term *term)
     term->stage = GR_TERM_SERVES;
     term->began = node->now;
     term->damages = node->partition[term->partition].damages;
-    gr_restart_set_refusing(node, term->partition, false);
+    if (term->use != GR_USE_SITE)
+        gr_restart_set_refusing(node, term->partition, false);
 }
 
 struct gr_span gr_term_patience(const struct gr_node *node, const struct gr_term *term)
@@ -369,8 +423,7 @@ static bool is_stuck(const struct gr_node *node, struct gr_term *term)
 {
     int64_t waited_ns = node->now.ns - term->advanced.ns;
     return waited_ns >= 2 * node->config.write_timeout.ns &&
-           (waited_ns >= gr_term_patience(node, term).ns ||
-               !gr_electors_have_majority(node, term, &term->state, is_reachable));
+           (waited_ns >= gr_term_patience(node, term).ns || !gr_term_reaches_majority(node, term));
 }
 
 static enum gr_err lead(struct gr_node *node, struct gr_term *term)
@@ -393,13 +446,13 @@ static enum gr_err lead(struct gr_node *node, struct gr_term *term)
     for (uint32_t left = term->entering.count;
         term->stage == GR_TERM_SERVES && left > 0 && term->entering.first != NULL; left--)
         gr_strict_wait_end(node, &term->entering, GR_OK);
-    if (term->round == 0)
+    if (term->round == 0 && term->use != GR_USE_SITE)
         begin_round(node, term);
     if (term->round != 0)
         gr_strict_wake_at(node, &term->timer, term->resend_at.ns);
     if (term->writes.count > 0 && is_stuck(node, term))
         return GR_ERR_STRICT_QUORUM;
-    bool is_idle = term->round == 0 && term->writes.count == 0;
+    bool is_idle = term->round == 0 && term->writes.count + term->holders.count == 0;
     if (is_idle && term->trimmed == term->state.last) {
         tell_others(node, term);
         if (term->is_upkeep)
@@ -420,6 +473,8 @@ void gr_term_timer(struct gr_node *node, struct gr_timer *timer)
         err = gr_election_go_on(node, term);
         if (term->stage == GR_TERM_RECOVERS)
             adopt(node, term);
+        else if (term->stage == GR_TERM_SERVES)
+            begin_serving(node, term);
     }
     if (term->stage >= GR_TERM_RECOVERS)
         err = lead(node, term);
@@ -429,13 +484,18 @@ void gr_term_timer(struct gr_node *node, struct gr_timer *timer)
 
 // ---- commands ----------------------------------------------------------------------------------
 
-struct gr_term *gr_term_serving(struct gr_node *node, uint32_t partition, bool has_locks)
+struct gr_term *gr_term_serving(
+    struct gr_node *node, uint32_t partition, enum gr_term_use use, bool has_locks)
 {
-    struct gr_term *term = gr_strict_of(node, partition)->term;
+    struct gr_term *term = *slot_of(node, partition, use);
     if (term == NULL || term->stage != GR_TERM_SERVES)
         return NULL;
-    if (!is_fit(node, term)) {
-        gr_term_step_down(node, term);
+    term->use = GR_MAX(term->use, use);
+    if (!is_fit(node, term, use)) {
+        // It goes on serving ordinary keys until a fit owner bids.
+        if (use != GR_USE_STRICT || !gr_node_uses_terms(node) ||
+            !is_fit(node, term, GR_USE_ORDINARY))
+            gr_term_step_down(node, term);
         return NULL;
     }
     end_upkeep(node, term); // It stays for the commands.
@@ -444,19 +504,34 @@ struct gr_term *gr_term_serving(struct gr_node *node, uint32_t partition, bool h
     return admits ? term : NULL;
 }
 
+// Another election would find no majority either, and would only delay the merged commands.
+static bool has_just_failed(const struct gr_node *node, const struct gr_strict_partition *at)
+{
+    return at->failed.ns != 0 && at->failed_marks == node->missed.marks &&
+           node->now.ns - at->failed.ns < node->config.failover_timeout.ns / 4;
+}
+
 enum gr_err gr_term_enter(struct gr_node *node, uint32_t partition,
     const struct gr_candidacy *candidacy, struct gr_strict_wait *wait)
 {
     const struct gr_strict_partition *at = gr_strict_of(node, partition);
-    struct gr_term *term = at->term;
-    if (term != NULL && term->stage == GR_TERM_SERVES)
-        return GR_ERR_NOT_COORDINATOR;
-    if (candidacy->is_urgent)
+    struct gr_term *term = *slot_of(node, partition, candidacy->use);
+    bool is_strict = candidacy->use == GR_USE_STRICT;
+    if (candidacy->is_urgent && is_strict)
         gr_unverified_hurry(node, partition); // election-5
-    else if (!gr_election_is_fit(node, partition, gr_strict_state_settled(&at->row.state)))
+    if (term != NULL && term->stage == GR_TERM_SERVES) {
+        if (is_strict && candidacy->is_urgent && !is_fit(node, term, GR_USE_STRICT))
+            (void)gr_restart_want_exchange(node, term);
         return GR_ERR_NOT_COORDINATOR;
+    }
+    if (!candidacy->is_urgent && !gr_election_is_fit(node, partition, candidacy->use,
+                                     gr_strict_state_settled(&at->row.state)))
+        return GR_ERR_NOT_COORDINATOR;
+    if (term == NULL && candidacy->use == GR_USE_ORDINARY && has_just_failed(node, at))
+        return GR_ERR_STRICT_QUORUM;
     if (term == NULL)
         term = gr_term_begin(node, partition, candidacy, false);
+    term->candidacy.use = GR_MIN(term->candidacy.use, candidacy->use);
     term->candidacy.avoided |= candidacy->avoided;
     term->candidacy.insists |= candidacy->insists;
     term->candidacy.is_urgent |= candidacy->is_urgent;
@@ -474,29 +549,108 @@ struct gr_dot gr_term_chosen(const struct gr_term *term)
     return (struct gr_dot){GR_STRICT_ACTOR, term->chosen};
 }
 
-bool gr_strict_fits(size_t weight)
+uint64_t gr_term_settled(const struct gr_term *term)
+{
+    return term->settled;
+}
+
+gr_term_stamp gr_term_stamp_of(const struct gr_node *node, const struct gr_term *term)
+{
+    return node->partition[term->partition].stamp == term->stamp ? term->stamp : 0;
+}
+
+bool gr_term_is_confirmed_by(
+    const struct gr_node *node, const struct gr_term *term, uint8_t count, bool are_acks)
+{
+    uint8_t voters = term->state.voters.count;
+    return gr_term_stamp_of(node, term) != 0 && 2 * count > voters && (!are_acks || voters <= 3);
+}
+
+void gr_term_refresh(struct gr_node *node, struct gr_term *term)
+{
+    if (term->refreshed.ns != 0 && node->now.ns - term->refreshed.ns < gr_span_ms(REFRESH_MS).ns)
+        return;
+    term->refreshed = node->now;
+    term->wants_proposal = true;
+    gr_term_wake(node, term, 0);
+}
+
+bool gr_term_is_covered(
+    const struct gr_node *node, const struct gr_term *term, const struct gr_clock *others)
+{
+    struct gr_clock own = gr_agreed_dots(&node->partition[term->partition].clock);
+    if (others == NULL)
+        return gr_clock_base(&own, GR_STRICT_ACTOR) >= term->settled;
+    struct gr_clock all = gr_clock_copy(others);
+    gr_clock_join(&all, &own);
+    bool has_all = gr_clock_base(&all, GR_STRICT_ACTOR) >= term->settled;
+    gr_clock_deinit(&all);
+    return has_all;
+}
+
+bool gr_strict_fits(const struct gr_node *node, size_t weight, size_t value_bytes)
 {
     enum { FRAMING_BYTES = 64 << 10 }; // so that a value of the largest size fits
-    return weight <= GR_STRICT_COMMIT_BYTES_MAX + FRAMING_BYTES;
+    return weight <= GR_STRICT_COMMIT_BYTES_MAX + FRAMING_BYTES ||
+           (weight <= node->config.value_max + FRAMING_BYTES &&
+               weight - value_bytes <= GR_STRICT_COMMIT_BYTES_MAX);
 }
 
-enum gr_err gr_term_admits(const struct gr_term *term, size_t weight)
+bool gr_term_has_room(const struct gr_term *term, size_t weight)
 {
-    if (!gr_strict_fits(weight))
-        return GR_ERR_LIMIT_STRICT;
-    return term->weight + weight > GR_STRICT_PENDING_BYTES_MAX ? GR_ERR_BUSY : GR_OK;
+    return term->weight == 0 || term->weight + weight <= GR_STRICT_PENDING_BYTES_MAX;
 }
 
-uint64_t gr_term_write(struct gr_node *node, struct gr_term *term, const struct gr_key *key,
-    const struct gr_record *draft, const struct gr_asker *later)
+// `is_last`: of the writes that the proposal takes.
+static struct gr_strict_write add_write(struct gr_node *node, struct gr_term *term,
+    const struct gr_proposal *proposal, const struct gr_record *draft, bool is_last)
 {
-    gr_assert(term->stage == GR_TERM_SERVES);
     struct gr_dot dot = {GR_STRICT_ACTOR, ++term->last};
     struct gr_strict_write write = {
-        dot.counter, *key, gr_draft_seal(&node->scratch, draft, &dot, NULL, 0)};
-    gr_delivery_add(node, term, &write, true, later);
+        dot.counter, *proposal->key, gr_draft_seal(&node->scratch, draft, &dot, NULL, 0)};
+    gr_delivery_add(node, term, &write, is_last ? proposal : NULL);
+    if (!is_last)
+        return write;
+    const struct gr_sibling *text = gr_record_winner(draft);
+    gr_node_emit(
+        node, &(struct gr_effect){.type = GR_EFFECT_NAMED,
+                  .named = &(struct gr_named){.key = write.key,
+                      .dot = dot,
+                      .id = proposal->id,
+                      .touched = text != NULL && !gr_dot_is_provisional(&text->dot) ? draft : NULL,
+                      .agreed = &write.delta}});
+    return write;
+}
+
+// draft-2. Each further sibling of a copied string is a write of its own.
+struct gr_strict_write gr_term_write(
+    struct gr_node *node, struct gr_term *term, const struct gr_proposal *proposal)
+{
+    gr_assert(term->stage == GR_TERM_SERVES && term->use != GR_USE_SITE);
     gr_term_wake(node, term, 0);
-    return dot.counter;
+    uint32_t further = proposal->draft->count > 1 ? gr_draft_further_siblings(proposal->draft) : 0;
+    if (further == 0)
+        return add_write(node, term, proposal, proposal->draft, true);
+    struct gr_record rest = gr_record_borrow(&node->scratch, proposal->draft),
+                     all = GR_RECORD_NOTHING;
+    struct gr_sibling *first = (struct gr_sibling *)&rest.sibling[rest.count - 1 - further];
+    for (uint32_t i = 0; i < further; i++) {
+        struct gr_record one = {.sibling = &first[i],
+            .count = 1,
+            .context = gr_context_make(&node->scratch, NULL, 0, &first[i].dot, 1)};
+        one = add_write(node, term, proposal, &one, false).delta;
+        all = gr_record_merge(&node->scratch, &all, &one);
+    }
+    *first = first[further];
+    rest.count -= further;
+    struct gr_strict_write write = add_write(node, term, proposal, &rest, true);
+    write.delta = gr_record_merge(&node->scratch, &all, &write.delta);
+    return write;
+}
+
+void gr_term_hold(struct gr_term *term, struct gr_strict_wait *wait)
+{
+    start_wait(&term->holders, wait);
 }
 
 // term-3. A write's own round confirms its read.
@@ -508,4 +662,9 @@ void gr_term_await(
     wait->last = writes ? term->last : term->chosen;
     start_wait(writes ? &term->writers : &term->readers, wait);
     gr_term_wake(node, term, 0);
+}
+
+struct gr_term *gr_term_of_holder(const struct gr_strict_wait *wait)
+{
+    return GR_CONTAINER(wait->list, struct gr_term, holders);
 }

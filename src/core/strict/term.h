@@ -12,13 +12,17 @@ struct gr_strict_partition {
     uint64_t written;           // the number of the latest WRITE of the row
     struct gr_instant accepted; // when its state last changed
     struct gr_term *term;       // or NULL
-    struct gr_instant due;      // upkeep-2; 0: no term is wanted
-    uint64_t highest_epoch;     // the number of the latest promise that any vote has shown
-    bool is_corrupt;            // the row on the disk (voter-3)
-    bool is_refusing;           // restart-1
-    bool accepts_loss;          // restart-3
-    bool wants_exchange;        // election-5,
-    uint16_t source;            // with this member
+    struct gr_term *site_term;  // election-7, or NULL
+    // election-4. When an election last found no majority, and node->missed.marks at that time.
+    struct gr_instant failed;
+    uint32_t failed_marks;
+    struct gr_instant due;  // upkeep-2; 0: no term is wanted
+    uint64_t highest_epoch; // the number of the latest promise that any vote has shown
+    bool is_corrupt;        // the row on the disk (voter-3)
+    bool is_refusing;       // restart-1
+    bool accepts_loss;      // restart-3
+    bool wants_exchange;    // election-5,
+    uint16_t source;        // with this member
 };
 
 // It exists once the node has met a pattern, a voter row or a ballot.
@@ -36,7 +40,7 @@ struct gr_strict {
 struct gr_elector {
     bool is_asked, has_answered; // by the poll, and later by the request for promises
     bool is_busy;                // election-2
-    bool has_promised, has_state;
+    bool has_promised;
     bool has_refused; // It has promised a later epoch, or its store has failed.
     bool is_told;     // term-7
     uint64_t round;   // the id of the latest one that it has accepted
@@ -52,6 +56,7 @@ struct gr_term {
     enum gr_term_stage stage;
     struct gr_candidacy candidacy;
     bool is_upkeep;              // It ends when it has nothing to do.
+    enum gr_term_use use;        // the highest that a command has asked for
     struct gr_instant began;     // its stage
     struct gr_instant resend_at; // its ballot
     struct gr_elector *elector;  // by member
@@ -79,8 +84,11 @@ struct gr_term {
     struct gr_instant round_began;
     // term-8. node->missed.marks at that time, and when the latest successful round began.
     uint32_t round_marks, confirmed_marks;
-    struct gr_list readers, writers;
-    bool yields; // term-6
+    struct gr_list readers, writers, holders;
+    gr_term_stamp stamp;         // of the latest proposal
+    bool wants_proposal;         // gr_term_refresh,
+    struct gr_instant refreshed; // and when that last had an effect
+    bool yields;                 // term-6
     uint16_t successor;
     struct gr_instant yields_until;
 };
@@ -118,6 +126,7 @@ typedef void gr_vote_taker(struct gr_node *node, uint16_t member, const struct g
 // Votes on a ballot of that member, which may be this node. A poll is answered with `status`.
 void gr_voter_vote(struct gr_node *node, uint16_t member, const struct gr_message *ballot,
     enum gr_err status, gr_vote_taker *tell);
+gr_term_stamp gr_voter_stamp(struct gr_epoch epoch, const struct gr_strict_state *state);
 // voter-3.
 void gr_voter_forget(struct gr_node *node, uint32_t partition);
 // The member that leads that epoch, or -1 if it has restarted or has never been linked.
@@ -146,9 +155,10 @@ bool gr_electors_owners(const struct gr_node *node, struct gr_term *term, struct
 
 // ---- delivery.c --------------------------------------------------------------------------------
 
-// Copies the write to the end of term->writes. With `holds_key`, commands of its key wait for it.
+// Copies the write to the end of term->writes. `proposal` is NULL for an adopted write. Commands of
+// its key do not wait for that.
 void gr_delivery_add(struct gr_node *node, struct gr_term *term,
-    const struct gr_strict_write *write, bool holds_key, const struct gr_asker *later);
+    const struct gr_strict_write *write, const struct gr_proposal *proposal);
 // Sends the chosen writes that are due, and raises term->settled.
 void gr_delivery_go_on(struct gr_node *node, struct gr_term *term);
 // Removes the settled writes, after their commands have replied.
@@ -159,13 +169,24 @@ void gr_delivery_abandon(struct gr_node *node, struct gr_term *term);
 
 // ---- election.c, restart.c ---------------------------------------------------------------------
 
-// term-4. This node's replica has all writes up to that number, and may be read.
-bool gr_election_is_fit(const struct gr_node *node, uint32_t partition, uint64_t settled);
+// term-4. This node's replica has all writes up to that number, and suits that use.
+bool gr_election_is_fit(
+    const struct gr_node *node, uint32_t partition, enum gr_term_use use, uint64_t settled);
+// election-7. The status of the answer to a site poll, unless this node's own term decides it.
+[[nodiscard]] enum gr_err gr_election_judge_site(
+    struct gr_node *node, uint16_t peer, const struct gr_msg_ballot *poll);
 // With GR_OK, either the timer is set, or the stage is GR_TERM_RECOVERS and term->state is adopted.
+// The term of a site has no state, and its stage is then GR_TERM_SERVES.
 [[nodiscard]] enum gr_err gr_election_go_on(struct gr_node *node, struct gr_term *term);
+// restart-3. The operator is not needed.
+bool gr_restart_is_automatic(const struct gr_node *node);
+// The member is removed, or is outside the ring, unreachable and without a replica of the partition.
+bool gr_restart_has_left(const struct gr_node *node, uint16_t member, uint32_t partition);
 void gr_restart_set_refusing(struct gr_node *node, uint32_t partition, bool is_refusing);
 // election-5. Asks for an exchange with a member whose writes differ. False: no answer shows one.
 bool gr_restart_want_exchange(struct gr_node *node, struct gr_term *term);
+// The highest number of a write that the members know that have promised.
+uint64_t gr_restart_highest(const struct gr_term *term);
 // restart-1. The answers to the poll show that no replica will ever have the writes up to that number.
 bool gr_restart_are_lost(const struct gr_node *node, struct gr_term *term, uint64_t settled);
 // restart-5. False: this replica can no longer do that.
@@ -181,8 +202,6 @@ bool gr_restart_finish(struct gr_node *node, struct gr_term *term, struct gr_str
 struct gr_term *gr_term_begin(
     struct gr_node *node, uint32_t partition, const struct gr_candidacy *candidacy, bool is_upkeep);
 void gr_term_end(struct gr_node *node, struct gr_term *term, enum gr_err err);
-// term-6. A term that serves commands yields to no particular node.
-void gr_term_step_down(struct gr_node *node, struct gr_term *term);
 // Reports this node's progress with its patterns.
 void gr_closing_look(struct gr_node *node);
 

@@ -2,7 +2,7 @@
 //
 //   upkeep-1  A node starts a term if it owns a partition without a state, if the voters in its row are not the
 //       owners, if its row has had pending writes for PENDING_MS, or if the partition refuses or restarts. It must reach
-//       all owners.
+//       all owners, and for a first state all members.
 //   upkeep-2  Each owner waits STAGGER_MS longer than the one before, because one term is enough.
 //   upkeep-3  A former owner keeps its replica, and so stays in the cluster, while its row names it as a voter.
 //
@@ -29,7 +29,7 @@ static bool needs_voters(const struct gr_node *node, uint32_t partition)
     if (!gr_holder_owns(node, partition))
         return is_voter(node, row);
     if (state->sequence == 0)
-        return gr_patterns_horizon(&node->patterns) > 0 ||
+        return gr_node_uses_terms(node) || gr_patterns_horizon(&node->patterns) > 0 ||
                gr_patterns_have(&node->patterns, GR_PATTERN_CLOSED, NULL);
     bool differs = !is_voter(node, row) || state->is_restarting || state->next.count > 0 ||
                    state->voters.count != ring->n;
@@ -55,6 +55,11 @@ uint32_t gr_upkeep_count_changes(const struct gr_node *node)
 
 static bool reaches_owners(const struct gr_node *node, uint32_t partition)
 {
+    bool is_first =
+        node->ring->before == NULL && node->strict->partition[partition].row.state.sequence == 0;
+    for (uint16_t m = 0; m < node->ring->member_count && is_first; m++)
+        if (!gr_restart_has_left(node, m, partition) && !gr_reach_is_reachable(node, m))
+            return false;
     for (uint8_t i = 0; i < node->ring->n; i++)
         if (!gr_reach_is_reachable(node, gr_ring_owners(node->ring, partition)[i]))
             return false;
@@ -87,7 +92,7 @@ static bool look_at(struct gr_node *node, uint32_t partition)
     }
     at->due = gr_instant_after(
         node->now, gr_span_ms(RETRY_MS + (int64_t)gr_random_below(&node->random, RETRY_MS)));
-    (void)gr_term_begin(node, partition, &(struct gr_candidacy){0}, true);
+    (void)gr_term_begin(node, partition, &(struct gr_candidacy){.use = GR_USE_STRICT}, true);
     return true;
 }
 
@@ -107,8 +112,20 @@ void gr_upkeep_timer(struct gr_node *node)
 
 void gr_upkeep_soon(struct gr_node *node)
 {
+    if (gr_node_uses_terms(node))
+        (void)gr_strict_of(node, 0);
     if (node->strict != NULL)
         gr_upkeep_wake(node, 0);
+}
+
+// election-2. A term of strict keys has not waited for commands under claims.
+void gr_upkeep_on_switchover(struct gr_node *node)
+{
+    node->switched_at.ns = GR_MAX(node->now.ns, 1);
+    gr_upkeep_soon(node);
+    for (uint32_t p = 0; p < node->ring->partitions; p++)
+        if (node->strict->partition[p].term != NULL)
+            gr_term_step_down(node, node->strict->partition[p].term);
 }
 
 bool gr_upkeep_next_exchange(struct gr_node *node,
@@ -179,8 +196,12 @@ void gr_strict_deinit(struct gr_node *node)
 {
     if (node->strict == NULL)
         return;
-    for (uint32_t p = 0; p < node->ring->partitions; p++)
-        if (node->strict->partition[p].term != NULL)
-            gr_term_end(node, node->strict->partition[p].term, GR_ERR_NOT_COORDINATOR);
+    for (uint32_t p = 0; p < node->ring->partitions; p++) {
+        const struct gr_strict_partition *at = &node->strict->partition[p];
+        if (at->term != NULL)
+            gr_term_end(node, at->term, GR_ERR_NOT_COORDINATOR);
+        if (at->site_term != NULL)
+            gr_term_end(node, at->site_term, GR_ERR_NOT_COORDINATOR);
+    }
     gr_voter_deinit(node);
 }

@@ -70,12 +70,44 @@ static void keep_state(
     at->accepted = node->now;
 }
 
+gr_term_stamp gr_voter_stamp(struct gr_epoch epoch, const struct gr_strict_state *state)
+{
+    const struct gr_voter_set *set = &state->voters;
+    uint64_t seed = gr_hash64(gr_bytes(&epoch, sizeof epoch), 0);
+    return state->next.count > 0
+               ? 0
+               : gr_hash64(gr_bytes(set->voter, set->count * sizeof *set->voter), seed) | 1;
+}
+
+static void update_stamp(struct gr_node *node, uint32_t partition)
+{
+    const struct gr_voter_row *row = &gr_strict_of(node, partition)->row;
+    const struct gr_voter_id *own =
+        gr_strict_state_find(&row->state, node->ring->member[node->config.self].id);
+    node->partition[partition].stamp =
+        own != NULL && own->row == row->id ? gr_voter_stamp(row->promised, &row->state) : 0;
+}
+
+bool gr_voter_holds_key(struct gr_node *node, const struct gr_key *key)
+{
+    uint32_t partition = gr_ring_partition(node->ring, key->slot);
+    const struct gr_strict_state *state = &gr_strict_of(node, partition)->row.state;
+    for (uint32_t i = 0; i < state->pending_count; i++)
+        if (gr_key_equal(&state->pending[i].key, key) &&
+            !gr_clock_has(&node->partition[partition].clock,
+                &(struct gr_dot){GR_STRICT_ACTOR, state->pending[i].number}))
+            return true;
+    const struct gr_latch *latch = gr_latch_find(node, key);
+    return latch != NULL && gr_latch_is_taken(latch);
+}
+
 static void write_row(struct gr_node *node, uint32_t partition)
 {
     struct gr_strict_partition *at = gr_strict_of(node, partition);
     if (at->row.id == 0) // voter-3
         at->row.id = gr_strict_new_id(node);
     at->is_corrupt = false;
+    update_stamp(node, partition);
     at->written = ++node->writes;
     struct gr_store_write write = {
         .number = at->written, .partition = partition, .voter = &at->row, .sync = true};
@@ -84,13 +116,14 @@ static void write_row(struct gr_node *node, uint32_t partition)
 
 void gr_node_load_voter(struct gr_node *node, uint32_t partition, const struct gr_voter_row *row)
 {
-    gr_assert(!node->begun && (row == NULL || row->id != 0));
+    gr_assert(!node->begun);
     struct gr_strict_partition *at = gr_strict_of(node, partition);
     at->is_corrupt = row == NULL;
     if (row == NULL)
         return;
     at->row = *row;
     keep_state(node, at, &row->state);
+    update_stamp(node, partition);
 }
 
 void gr_voter_forget(struct gr_node *node, uint32_t partition)
@@ -112,18 +145,34 @@ int gr_epoch_member(const struct gr_node *node, struct gr_epoch epoch)
     return -1;
 }
 
+static uint64_t highest_in(const struct gr_clock *clock)
+{
+    const struct gr_clock_row *row = gr_clock_row(clock, GR_STRICT_ACTOR);
+    if (row == NULL)
+        return 0;
+    return row->interval_count > 0 ? row->interval[row->interval_count - 1].last : row->base;
+}
+
+// restart-2. Flush watermarks and hints can name writes of which no replica is left.
+static uint64_t highest_named(const struct gr_partition *p)
+{
+    uint64_t highest = highest_in(&p->tray);
+    for (uint32_t i = 0; i < p->floors.count; i++)
+        highest = GR_MAX(highest, highest_in(&p->floors.floor[i].below));
+    return highest;
+}
+
 struct gr_replica_summary gr_voter_summarize(struct gr_node *node, uint32_t partition)
 {
     const struct gr_partition *p = &node->partition[partition];
     const struct gr_clock_row *row = gr_clock_row(&p->clock, GR_STRICT_ACTOR);
     struct gr_replica_summary summary = {.exists = gr_holder_has(node, partition),
         .is_lacking = p->damage != NULL || gr_source_is_wanted(node, partition),
+        .highest = GR_MAX(highest_in(&p->clock), highest_named(p)),
         .digest = gr_clock_horizon(&p->clock) < gr_patterns_horizon(&node->patterns)};
     if (row == NULL)
         return summary;
     summary.base = row->base;
-    summary.highest =
-        row->interval_count > 0 ? row->interval[row->interval_count - 1].last : row->base;
     summary.digest = gr_hash64(gr_bytes(row->interval, row->interval_count * sizeof *row->interval),
         2 * row->base + summary.digest);
     return summary;
@@ -143,7 +192,8 @@ static bool reaches_coordinator(struct gr_node *node, struct gr_epoch epoch)
 static bool is_outdated(const struct gr_node *node, const struct answer *answer)
 {
     const struct gr_voter_row *row = &node->strict->partition[answer->partition].row;
-    return answer->kind != GR_BALLOT_POLL && gr_epoch_compare(answer->epoch, row->promised) < 0 &&
+    return answer->kind != GR_BALLOT_POLL && answer->kind != GR_BALLOT_SITE_POLL &&
+           gr_epoch_compare(answer->epoch, row->promised) < 0 &&
            GR_RULE(node, STRICT_PROMISE_BROKEN);
 }
 
@@ -211,7 +261,7 @@ void gr_voter_vote(struct gr_node *node, uint16_t member, const struct gr_messag
         .member = member,
         .kind = ballot->kind};
     bool changes = ballot->kind == GR_BALLOT_PREPARE || ballot->kind == GR_BALLOT_PROPOSE;
-    if (status == GR_OK && ballot->kind != GR_BALLOT_CONFIRM)
+    if (status == GR_OK && ballot->kind != GR_BALLOT_CONFIRM && ballot->kind != GR_BALLOT_SITE_POLL)
         status = node->store;
     if (status != GR_OK || !changes || is_outdated(node, &answer)) {
         send_answer(node, &answer, status);

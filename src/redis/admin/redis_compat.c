@@ -12,9 +12,10 @@
 
 static const struct gr_redis_group differences[] = {
     {"With `NX`, this is a [conditional write](../transactions.md#conditional-writes).", " set "},
-    {"During a failure, two nodes may [both run it](../transactions.md#limits), and each returns "
-     "its own result.",
-        " append setrange getset getdel spop zpopmin zpopmax lpop rpop zincrby incr incrby decr decrby incrbyfloat hincrby hincrbyfloat "},
+    {"Needs a [majority](../consistency.md#without-a-majority) of the key's owners.",
+        " append setrange getset getdel spop zpopmin zpopmax lpop rpop "},
+    {"[Without a majority](../consistency.md#without-a-majority), two clients can get the same reply.",
+        " zincrby incr incrby decr decrby incrbyfloat hincrby hincrbyfloat "},
     {"Not atomic: each key is processed separately. On failure, the reply is the first "
      "error and states how many keys were processed.",
         " mget mset del unlink exists touch "},

@@ -3,7 +3,7 @@
 //   redis_time-1  Each value is above all that this node has returned or received, unless those are more
 //       than GR_TIME_SKEW_MS ahead of the cluster time.
 //   redis_time-2  Before its first TIME, a script or block locks the keys that it declares. The grants bring
-//       the latest value of the earlier transactions on those keys (transaction-10). A block does so
+//       the latest value of the earlier transactions on those keys (transaction-9). A block does so
 //       separately on each side of a SELECT or a WAIT.
 //   redis_time-3  Those locks are a prefetch, so a missing read quorum is no error. A lock timeout is one.
 //

@@ -2,9 +2,7 @@
 //
 //   redis_bucket-1  The name of a session's bucket cannot change during a transaction.
 //   redis_bucket-2  In a bucket with a default TTL, no write leaves its key without a TTL, except
-//       PERSIST. The request carries that TTL (core/command/default_ttl.c). A write whose result shows
-//       none is followed by a TTL update, and the command is acknowledged after both. That happens for
-//       the increments of core/request/update.c.
+//       PERSIST. The request carries that TTL (core/command/default_ttl.c).
 //   redis_bucket-3  A drop resets the properties and flushes the bucket. Its watermarks count toward
 //       GR_FLOOR_BUCKETS_MAX (floors-5). FLUSHDB is allowed in a named bucket only if it has properties, so that
 //       only an administrator can add names. The patterns of strict keys outlast a drop and a reset.
@@ -58,10 +56,11 @@ static void carry_ttl(const struct gr_props *props, struct gr_request *request)
     request->renews_ttl = gr_props_get(props, GR_PROP_TTL_RENEW, false);
 }
 
-bool gr_redis_apply_props(struct gr_redis *session, struct gr_request *request)
+// redis_bucket-2.
+void gr_redis_apply_props(struct gr_redis *session, struct gr_request *request)
 {
     if (request->key.bucket.size == 0) // FLUSHALL, or the end of a transaction
-        return false;
+        return;
     struct gr_props props = gr_redis_props(session, request->key.bucket);
     struct gr_wall now = {0}, own = request->expires;
     if (gr_props_has(&props, GR_PROP_TTL))
@@ -69,27 +68,14 @@ bool gr_redis_apply_props(struct gr_redis *session, struct gr_request *request)
                                                : session->host.wall(session->host.host);
     bool may_lack_ttl =
         gr_props_apply(&props, session->host.ring(session->host.host)->n, now, request);
+    if (request->expires.ms != own.ms)
+        request->ttl_from = now;
     if (may_lack_ttl || request->expires.ms != own.ms)
         carry_ttl(&props, request);
     else if (request->condition == GR_EXPIRE_NX) // default_ttl-3
         request->renews_ttl = gr_props_get(&props, GR_PROP_TTL_RENEW, false);
     if (request->timeout.ns == 0)
         request->timeout = session->caller.timeout;
-    return may_lack_ttl;
-}
-
-// redis_bucket-2.
-bool gr_redis_default_ttl(
-    const struct gr_redis *session, const struct gr_key *key, struct gr_request *ret)
-{
-    struct gr_props props = gr_redis_props(session, key->bucket);
-    int64_t ttl_s = gr_props_get(&props, GR_PROP_TTL, 0);
-    *ret = (struct gr_request){.op = GR_OP_UPDATE,
-        .verb = GR_VERB_EXPIRE,
-        .key = *key,
-        .expires.ms = session->host.wall(session->host.host).ms + 1000 * ttl_s};
-    carry_ttl(&props, ret);
-    return ttl_s > 0;
 }
 
 // ---- reading and changing properties ---------------------------------------------------------

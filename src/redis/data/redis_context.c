@@ -10,13 +10,11 @@
 //       submitted.
 //   redis_context-2  A write that was done is never answered with an error: if its new context
 //       cannot be printed the reply is nil, and the key has to be read.
-//   redis_context-3  A ticket is the token of one dot, made as for another cluster: no context is taken
-//       for a ticket, nor a ticket for a context.
+//   redis_context-3  The GR.PUT of a consistent call (api/commands.h) has the condition NX or XX. A put ignores
+//       both unless its key is strict. It has no acknowledgement if the condition has failed.
 //   redis_context-4  In a bucket without siblings (allow_mult = false, or last_write_wins), GR.GET
 //       returns the value that GET returns. GR.PUT then works like SET, and GR.DEL like DEL. A strict key still
 //       tests their context (strict_decide-3).
-//   redis_context-5  The GR.PUT of a consistent call (api/commands.h) has the condition NX or XX. A put ignores
-//       both unless its key is strict. It has no acknowledgement if the condition has failed.
 //
 // Owns nothing: see redis.c. Bounds: a token's 64 KiB; TIMEOUT_MS_MAX.
 #include <inttypes.h>
@@ -86,7 +84,7 @@ static uint8_t *replicas_option(struct gr_redis_command *cmd, struct gr_bytes wo
     return NULL;
 }
 
-// redis_context-3.
+// A token is signed like a context of another cluster, so that neither is accepted as the other.
 static struct gr_token_key ticket_key(const struct gr_redis *session)
 {
     struct gr_token_key key = *session->host.token_key(session->host.host);
@@ -195,8 +193,7 @@ static bool read_options(const struct gr_redis *session, struct gr_redis_command
             return false;
         }
     }
-    return time.what == GR_REDIS_TIME_NONE ||
-           gr_redis_time_read(session, cmd, &time, &cmd->ask.expires);
+    return time.what == GR_REDIS_TIME_NONE || gr_redis_time_read(session, cmd, &time);
 }
 
 // arg[1] is the key; it is needed again when the result comes. False: failed.
@@ -379,7 +376,7 @@ GR_REDIS_PREPARE(gr_put)
         cmd->ask.has_metadata = true;
     }
     gr_writer_deinit(&metadata);
-    if (!cmd->failed && session->caller.is_consistent) { // redis_context-5
+    if (!cmd->failed && session->caller.is_consistent) { // redis_context-3
         cmd->ask.nx = gr_context_empty(&cmd->ask.context);
         cmd->ask.xx = !cmd->ask.nx;
     } else if (!cmd->failed && (flags_of(cmd)->overwrites || ignores_context(session, cmd))) {
@@ -405,7 +402,7 @@ GR_REDIS_PREPARE(gr_del)
 GR_REDIS_TAKE(gr_put)
 {
     (void)index;
-    if ((cmd->ask.nx || cmd->ask.xx) && result->acks == 0) { // redis_context-5
+    if ((cmd->ask.nx || cmd->ask.xx) && result->acks == 0) { // redis_context-3
         gr_redis_fail_as(cmd, GR_PREFIX_BADCONTEXT, "%s",
             cmd->ask.xx ? gr_err_info(GR_ERR_STRICT_CHANGED)->text : GR_API_KEY_EXISTS);
         cmd->err = GR_ERR_STRICT_CHANGED;

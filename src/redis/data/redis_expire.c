@@ -43,15 +43,18 @@ static struct gr_wall now(const struct gr_redis *session)
                                             : session->host.wall(session->host.host);
 }
 
-// False if the time does not fit.
+// Sets `expires` and `ttl_from`. False if the time does not fit.
 static bool to_wall(const struct gr_redis *session, enum gr_redis_time_word what, int64_t number,
-    struct gr_wall *ret)
+    struct gr_request *request)
 {
+    struct gr_wall from = from_now(what) ? now(session) : (struct gr_wall){0};
+    bool is_future = number > 0;
     if (in_seconds(what) && ckd_mul(&number, number, 1000))
         return false;
-    if (from_now(what) && ckd_add(&number, number, now(session).ms))
+    if (ckd_add(&number, number, from.ms))
         return false;
-    ret->ms = number;
+    request->expires.ms = number;
+    request->ttl_from.ms = is_future ? from.ms : 0;
     return true;
 }
 
@@ -60,13 +63,13 @@ static void fail_time(struct gr_redis_command *cmd)
     gr_redis_fail(cmd, "ERR invalid expire time in '%s' command", cmd->spec->name);
 }
 
-bool gr_redis_time_read(const struct gr_redis *session, struct gr_redis_command *cmd,
-    const struct gr_redis_time *time, struct gr_wall *ret)
+bool gr_redis_time_read(
+    const struct gr_redis *session, struct gr_redis_command *cmd, const struct gr_redis_time *time)
 {
     int64_t number;
     if (!gr_redis_integer(cmd, time->number, &number))
         return false;
-    if (number <= 0 || !to_wall(session, time->what, number, ret)) {
+    if (number <= 0 || !to_wall(session, time->what, number, &cmd->ask)) {
         fail_time(cmd);
         return false;
     }
@@ -134,7 +137,7 @@ GR_REDIS_PREPARE(expire)
     int64_t number;
     if (!gr_redis_integer(cmd, cmd->arg[2], &number))
         return;
-    if (!to_wall(session, what, number, &cmd->ask.expires)) {
+    if (!to_wall(session, what, number, &cmd->ask)) {
         fail_time(cmd);
         return;
     }
@@ -143,7 +146,7 @@ GR_REDIS_PREPARE(expire)
     cmd->ask.verb = GR_VERB_EXPIRE;
     if (conditions == 0 && gr_redis_time_past(session, cmd->ask.expires)) {
         cmd->ask.verb = GR_VERB_DELETE;
-        cmd->ask.expires.ms = 0;
+        cmd->ask.expires.ms = cmd->ask.ttl_from.ms = 0;
     } else {
         cmd->ask.expires.ms = GR_MAX(cmd->ask.expires.ms, 1);
     }

@@ -114,8 +114,7 @@ GR_REDIS_PREPARE(set)
     struct options options;
     if (!read_options(cmd, 3, true, &options))
         return;
-    if (options.time.what != GR_REDIS_TIME_NONE &&
-        !gr_redis_time_read(session, cmd, &options.time, &cmd->ask.expires))
+    if (options.time.what != GR_REDIS_TIME_NONE && !gr_redis_time_read(session, cmd, &options.time))
         return;
     cmd->ask.nx = options.set & OPT_NX;
     if (cmd->ask.nx && !gr_redis_condition(session, cmd))
@@ -135,7 +134,7 @@ GR_REDIS_PREPARE(setex)
 {
     bool ms = cmd->spec->name[0] == 'p';
     struct gr_redis_time time = {ms ? GR_REDIS_TIME_PX : GR_REDIS_TIME_EX, cmd->arg[2]};
-    if (!gr_redis_time_read(session, cmd, &time, &cmd->ask.expires))
+    if (!gr_redis_time_read(session, cmd, &time))
         return;
     cmd->ask.op = GR_OP_UPDATE;
     cmd->ask.verb = GR_VERB_SET;
@@ -345,7 +344,7 @@ GR_REDIS_PREPARE(getex)
     deferred_of(cmd)->error = gr_bytes(NULL, 0); // why the time is none
     cmd->ask.persist = options.set & OPT_PERSIST;
     if (options.time.what != GR_REDIS_TIME_NONE) {
-        if (!gr_redis_time_read(session, cmd, &options.time, &cmd->ask.expires)) {
+        if (!gr_redis_time_read(session, cmd, &options.time)) {
             // Redis looks for the key first: without one the answer is nil, whatever the time.
             deferred_of(cmd)->error = cmd->error;
             cmd->failed = false;

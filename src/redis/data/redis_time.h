@@ -19,9 +19,9 @@ struct gr_redis_time {
 
 // GR_REDIS_TIME_NONE if the word is none of the four.
 enum gr_redis_time_word gr_redis_time_word(struct gr_bytes word);
-// A time of day above 0 from an option whose number must be positive. False: failed.
-bool gr_redis_time_read(const struct gr_redis *session, struct gr_redis_command *cmd,
-    const struct gr_redis_time *time, struct gr_wall *ret);
+// Sets the expiry time of cmd->ask from an option whose number must be positive. False: failed.
+bool gr_redis_time_read(
+    const struct gr_redis *session, struct gr_redis_command *cmd, const struct gr_redis_time *time);
 // True if the time is not after now.
 bool gr_redis_time_past(const struct gr_redis *session, struct gr_wall time);
 

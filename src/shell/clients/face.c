@@ -82,7 +82,8 @@ static uint8_t frame_version(void *host, uint16_t member)
 
 static bool awaited(void *host, uint16_t member)
 {
-    return gr_switch_awaits(host, member);
+    // The list is empty only after the switchover, which `gramme wait settled` relies on.
+    return gr_switch_awaits(host, member) || (member == 0 && gr_switch_is_possible(host));
 }
 
 static enum gr_status status(void *host, uint16_t member)

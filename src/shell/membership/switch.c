@@ -65,16 +65,22 @@ bool gr_switch_awaits(const struct gr_server *server, uint16_t member)
            gr_plan_has(server, about->id);
 }
 
+bool gr_switch_is_possible(const struct gr_server *server)
+{
+    if (is_over(server) || server->node == NULL)
+        return false;
+    for (uint16_t m = 0; m < server->roster.ring.member_count; m++)
+        if (gr_switch_awaits(server, m))
+            return false;
+    return true;
+}
+
 void gr_switch_look(struct gr_server *server)
 {
     if (gr_switch_is_due(server))
         gr_switch_told(server);
-    if (is_over(server) || server->node == NULL)
-        return;
-    for (uint16_t m = 0; m < server->roster.ring.member_count; m++)
-        if (gr_switch_awaits(server, m))
-            return;
-    gr_switch_told(server);
+    if (gr_switch_is_possible(server))
+        gr_switch_told(server);
 }
 
 static struct gr_fact spoken_fact(void)

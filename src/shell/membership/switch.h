@@ -11,6 +11,8 @@ struct gr_server;
 uint8_t gr_switch_spoken(const struct gr_server *server);
 // The cluster does not switch over before that member speaks the newest frames.
 bool gr_switch_awaits(const struct gr_server *server, uint16_t member);
+// No member is awaited, but this node has not switched over yet.
+bool gr_switch_is_possible(const struct gr_server *server);
 // A link came up, or time has passed: is it time? Not within a step.
 void gr_switch_look(struct gr_server *server);
 // A member that is past it says so. Likewise.

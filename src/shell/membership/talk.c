@@ -146,9 +146,19 @@ static void on_timer(uv_timer_t *timer)
 {
     struct gr_server *server = timer->data;
     count_machines(server);
+    if (server->node != NULL)
+        server->talks.members.doubt.margin_ms =
+            gr_node_config(server->node)->failover_timeout.ns / gr_span_ms(1).ns;
     gr_members_tick(&server->talks.members, gr_machine_now());
     look_at_clock(server, 0);
     arm(server);
+}
+
+void gr_talks_examine_time(
+    struct gr_server *server, uint16_t member, struct gr_wall sent, struct gr_instant now)
+{
+    if (gr_members_examine_time(&server->talks.members, member, sent, now))
+        arm(server);
 }
 
 void gr_talks_init(struct gr_server *server)
@@ -195,6 +205,7 @@ void gr_talks_deinit(struct gr_server *server)
 
 void gr_talks_greet(struct gr_server *server, uint16_t member)
 {
+    gr_doubt_on_link(&server->talks.members.doubt, member);
     gr_members_greet(&server->talks.members, member, gr_machine_now());
 }
 

@@ -281,7 +281,7 @@ enum gr_err gr_disk_read_voter(struct gr_bytes row_key, struct gr_bytes value,
     struct gr_voter_row row = {.id = gr_read_u64(&in.reader)};
     row.promised = gr_field_read_epoch(&in);
     row.state = gr_field_read_strict_state(&in);
-    if (!gr_reader_done(&in.reader) || row.id == 0)
+    if (!gr_reader_done(&in.reader) || (row.id == 0 && row.promised.number != GR_EPOCH_SALVAGED))
         return GR_ERR_CORRUPT;
     *ret = row;
     return GR_OK;

@@ -18,13 +18,14 @@
 //       Hints are kept as they are; floors as unswept, for rows may have come back.
 //   salvage-6  Old generations are left behind. A pending write is kept, so that it is finished.
 //   salvage-7  No voter row is kept. A damaged store can return an old version of one, and the node would then break
-//       a promise.
+//       a promise. The new rows have no id, and show that agreed writes may have been lost.
 //
 // Owns: count and sum per partition. Bounds: as for one write.
 #include "wire/disk/salvage.h"
 
 #include <string.h>
 
+#include "core/data/keyspace.h"
 #include "core/data/pages.h"
 #include "core/data/row_layout.h"
 
@@ -64,7 +65,7 @@ static void keep_record(struct gr_salvage *salvage, struct gr_arena *arena,
     uint32_t number = key->slot / (GR_SLOTS / salvage->partitions);
     struct gr_salvage_partition *partition = &salvage->partition[number];
     partition->sum = gr_sum_add(partition->sum, gr_merkle_hash(arena, key, &record));
-    partition->count += gr_value_exists(&record);
+    partition->count += gr_keyspace_has(key->bucket, &record);
     struct gr_wall *due;
     uint32_t due_count = gr_record_ends(arena, &record, &due);
     struct gr_store_write write = {
@@ -94,8 +95,8 @@ static void on_record(void *host, const struct gr_entry *entry)
 }
 
 // What partition `number` owes so far.
-static void write_owed(
-    const struct gr_salvage *salvage, uint32_t number, const struct gr_disk_sink *sink)
+static void write_owed(const struct gr_salvage *salvage, uint32_t number,
+    const struct gr_voter_row *voter, const struct gr_disk_sink *sink)
 {
     const struct gr_salvage_partition *partition = &salvage->partition[number];
     struct gr_store_write write = {
@@ -103,6 +104,7 @@ static void write_owed(
         .count = partition->count,
         .sum = partition->sum,
         .owed_changed = true,
+        .voter = voter,
         .owed = &partition->owed,
     };
     gr_disk_write(&write, (struct gr_actor){0, 0}, sink);
@@ -119,7 +121,7 @@ static void owe(struct gr_salvage *salvage, struct gr_bytes row_key, struct gr_b
     if ((clock || gr_disk_read_owed(row_key, value, &arena, &number, &seen) == GR_OK) &&
         number < salvage->partitions) {
         gr_clock_join(&salvage->partition[number].owed, &seen);
-        write_owed(salvage, number, sink);
+        write_owed(salvage, number, NULL, sink);
     }
     gr_arena_deinit(&arena);
 }
@@ -164,6 +166,7 @@ bool gr_salvage_row(struct gr_salvage *salvage, struct gr_bytes row_key, struct 
 
 void gr_salvage_end(const struct gr_salvage *salvage, const struct gr_disk_sink *sink)
 {
+    static const struct gr_voter_row lost = {.promised.number = GR_EPOCH_SALVAGED}; // salvage-7
     for (uint32_t p = 0; p < salvage->partitions; p++)
-        write_owed(salvage, p, sink);
+        write_owed(salvage, p, &lost, sink);
 }

@@ -17,6 +17,8 @@
 
 #include <string.h>
 
+#include "core/data/keyspace.h"
+
 struct partition {
     struct gr_clock clock;
     struct gr_disk_partition row;  // as written
@@ -270,10 +272,10 @@ static void on_record(void *host, const struct gr_entry *entry)
     }
     uint32_t number = partition_of(verify, key.slot);
     struct partition *partition = &verify->partition[number];
-    partition->sums.count += gr_value_exists(&record);
+    partition->sums.count += gr_keyspace_has(key.bucket, &record);
     partition->sums.sum =
         gr_sum_add(partition->sums.sum, gr_merkle_hash(&verify->arena, &key, &record));
-    verify->summary.keys += gr_value_exists(&record);
+    verify->summary.keys += gr_keyspace_has(key.bucket, &record);
     struct gr_verify_finding finding = {.partition = number, .key = key, .row_key = row_key};
     bool seen = true, due = true;
     for (struct gr_siblings all = {.of = &record}; gr_siblings_next(&all);) {

@@ -3,7 +3,7 @@
 // A frame has a length, a checksum and a sequence of messages. The length and checksum are checked
 // first (gr_frame_split). Messages are decoded only from a complete, valid frame (gr_frame_next).
 // The encoder and decoder of each message type are adjacent because they must agree field by field.
-// Request messages are in this file, and those for anti-entropy, flushes, commands and lag have their own.
+// Messages with few fields are in this file, and the others are in the frame_*.c files.
 //
 //   frame-1  A decoded message is valid: every field is within the range of its type, every array
 //       is in order, and every sibling that will be stored with a value has one.
@@ -15,14 +15,10 @@
 #include "wire/peer/frame.h"
 
 #include "base/hash.h"
-#include "core/data/pages.h"
 #include "wire/peer/frame_inside.h"
 #include "wire/peer/talk.h"
 
 enum {
-    READ_BARE = 1,
-    READ_SCOPE = 2, // follows
-    READ_BOUNDED = 4,
     STATUS_BOUNDED = 64,       // added to the status of a STATE: its recency follows
     STATUS_FLAG = 128,         // added to a status; see status_flag
     BODY_BYTES_MIN = 2,        // version, type
@@ -45,161 +41,6 @@ static uint32_t checksum_of(struct gr_bytes body)
     return (uint32_t)gr_hash64(body, 0);
 }
 
-// ---- a write on its way to replicas ----------------------------------------------------------
-
-static void write_relay(struct gr_field_out *out, const struct gr_msg_delta *delta)
-{
-    gr_write_varint(out->writer, delta->asked_by);
-    gr_assert(delta->relay_count < GR_REPLICAS_MAX);
-    gr_write_u8(out->writer, (uint8_t)delta->relay_count);
-    for (uint32_t i = 0; i < delta->relay_count; i++)
-        gr_write_varint(out->writer, delta->relay_list[i]);
-}
-
-static void read_relay(struct gr_field_in *in, struct gr_msg_delta *delta)
-{
-    delta->asked_by = gr_field_read_varint(in, GR_MEMBER_ID_MAX);
-    delta->relay_count = gr_field_read_u8(in, GR_REPLICAS_MAX - 1);
-    if ((delta->owed_to != 0) + (delta->asked_by != 0) + (delta->relay_count != 0) > 1)
-        gr_reader_fail(&in->reader);
-    uint64_t *list =
-        delta->relay_count > 0 ? gr_arena_array(in->arena, uint64_t, delta->relay_count) : NULL;
-    for (uint32_t i = 0; i < delta->relay_count; i++) {
-        list[i] = gr_field_read_varint(in, GR_MEMBER_ID_MAX);
-        if (list[i] == 0)
-            gr_reader_fail(&in->reader);
-    }
-    delta->relay_list = list;
-}
-
-// It stands where a record would begin, and no record begins so.
-enum { PIECE = (1 << 21) - 5 };
-
-void gr_frame_write_piece(
-    struct gr_field_out *out, const struct gr_message *m, const struct gr_record *write)
-{
-    if (m->piece_total > 0) {
-        gr_write_varint(out->writer, PIECE);
-        gr_write_varint(out->writer, m->piece_first);
-        gr_write_varint(out->writer, m->piece_total);
-    }
-    gr_field_write_record(out, write, false);
-}
-
-struct gr_record gr_frame_read_piece(
-    struct gr_field_in *in, struct gr_message *m, enum gr_field_values values)
-{
-    struct gr_reader ahead = in->reader;
-    bool is_piece = gr_read_varint(&ahead) == PIECE;
-    if (is_piece) {
-        in->reader = ahead;
-        m->piece_first = (uint32_t)gr_field_read_varint(in, GR_FRAME_ITEMS_MAX);
-        m->piece_total = (uint32_t)gr_field_read_varint(in, GR_FRAME_ITEMS_MAX);
-    }
-    struct gr_record write = gr_field_read_record(in, values);
-    uint32_t count = gr_record_elements(&write);
-    if (is_piece && (count == 0 || m->piece_first + count > m->piece_total))
-        gr_reader_fail(&in->reader);
-    return write;
-}
-
-enum { DELTA_DURABLE = 1, DELTA_DOUBTFUL = 2, DELTA_DEGRADED = 4, DELTA_BARE = 8 };
-
-GR_FRAME_WRITE(delta)
-{
-    const struct gr_msg_delta *delta = &m->delta;
-    gr_write_varint(out->writer, delta->owed_to);
-    gr_write_u8(out->writer,
-        (delta->must_sync ? DELTA_DURABLE : 0) | (delta->doubtful ? DELTA_DOUBTFUL : 0) |
-            (delta->degraded ? DELTA_DEGRADED : 0) | (delta->without_values ? DELTA_BARE : 0));
-    write_relay(out, delta);
-    gr_field_write_dot(out, &delta->dot);
-    gr_frame_write_piece(out, m, &delta->record);
-}
-
-GR_FRAME_READ(delta)
-{
-    struct gr_msg_delta *delta = &m->delta;
-    delta->owed_to = gr_field_read_varint(in, GR_MEMBER_ID_MAX);
-    uint8_t flags = gr_field_read_u8(in, 2 * DELTA_BARE - 1);
-    delta->without_values = flags & DELTA_BARE;
-    delta->degraded = flags & DELTA_DEGRADED;
-    delta->must_sync = flags & DELTA_DURABLE;
-    delta->doubtful = flags & DELTA_DOUBTFUL;
-    read_relay(in, delta);
-    delta->dot = gr_field_read_dot(in);
-    delta->record = delta->without_values ? gr_field_read_record(in, GR_FIELD_VALUES_ANY)
-                                          : gr_frame_read_piece(in, m, GR_FIELD_VALUES_ALL);
-    in->reader.bad |=
-        delta->without_values && (delta->owed_to != 0 || delta->record.folder != NULL);
-}
-
-// ---- a key that is asked for -------------------------------------------------------------------
-
-GR_FRAME_WRITE(read)
-{
-    bool scope = !gr_scope_is_empty(&m->read.scope);
-    gr_write_u8(
-        out->writer, (uint8_t)((m->read.without_values ? READ_BARE : 0) | (scope ? READ_SCOPE : 0) |
-                               (m->read.bounded ? READ_BOUNDED : 0)));
-    gr_write_varint(out->writer, m->read.owed_to);
-    if (scope)
-        gr_field_write_scope(out, &m->read.scope);
-}
-
-GR_FRAME_READ(read)
-{
-    uint8_t flags = gr_field_read_u8(in, READ_BARE | READ_SCOPE | READ_BOUNDED);
-    m->read.bounded = flags & READ_BOUNDED;
-    m->read.without_values = flags & READ_BARE;
-    m->read.owed_to = gr_field_read_varint(in, GR_MEMBER_ID_MAX);
-    if (flags & READ_SCOPE)
-        m->read.scope = gr_field_read_scope(in);
-}
-
-// It stands where a record would begin, and no record begins so.
-enum { STATE_CLOCK = (1 << 21) - 3, STATE_PAGES = STATE_CLOCK - 1, STATE_MARKED = STATE_CLOCK - 3 };
-
-GR_FRAME_WRITE(state)
-{
-    if (m->state.marked)
-        gr_write_varint(out->writer, STATE_MARKED);
-    if (m->state.clock != NULL) {
-        gr_write_varint(out->writer, STATE_CLOCK);
-        gr_field_write_clock(out, m->state.clock);
-    } else if (m->state.page_digests != NULL) {
-        gr_write_varint(out->writer, STATE_PAGES);
-        for (uint32_t page = 0; page < GR_PAGES; page++)
-            gr_write_u64(out->writer, m->state.page_digests[page]);
-    }
-    gr_field_write_record(out, &m->state.record, false);
-}
-
-GR_FRAME_READ(state)
-{
-    struct gr_reader ahead = in->reader;
-    uint64_t mark = gr_read_varint(&ahead);
-    m->state.marked = mark == STATE_MARKED;
-    if (m->state.marked) {
-        in->reader = ahead;
-        mark = gr_read_varint(&ahead);
-    }
-    if (mark == STATE_PAGES) {
-        uint64_t *digest = gr_arena_array(in->arena, uint64_t, GR_PAGES);
-        in->reader = ahead;
-        for (uint32_t page = 0; page < GR_PAGES; page++)
-            digest[page] = gr_read_u64(&in->reader);
-        m->state.page_digests = digest;
-    } else if (mark == STATE_CLOCK) {
-        struct gr_clock *clock = gr_arena_array(in->arena, struct gr_clock, 1);
-        in->reader = ahead;
-        *clock = gr_field_read_clock(in);
-        m->state.clock = clock;
-    }
-    in->parts = true;
-    m->state.record = gr_field_read_record(in, GR_FIELD_VALUES_ANY);
-}
-
 // ---- counting --------------------------------------------------------------------------------
 
 // Zigzag, because a count that is wrong may be below zero: 0, -1, 1, -2 ... are 0, 1, 2, 3 ...
@@ -218,12 +59,13 @@ static int64_t read_count(struct gr_field_in *in)
 
 // ---- messages with few fields ----------------------------------------------------------------
 
-enum { ACK_DURABLE = 1, ACK_REPORT = 2, ACK_FURTHER = 4 };
+enum { ACK_DURABLE = 1, ACK_REPORT = 2, ACK_FURTHER = 4, ACK_OTHER_STAMP = 8 };
 
 GR_FRAME_WRITE(ack)
 {
     gr_write_u8(out->writer, m->ack.durable | (m->ack.report.count > 0 ? ACK_REPORT : 0) |
-                                 (m->ack.further_count > 0 ? ACK_FURTHER : 0));
+                                 (m->ack.further_count > 0 ? ACK_FURTHER : 0) |
+                                 (m->ack.has_other_stamp ? ACK_OTHER_STAMP : 0));
     if (m->ack.further_count > 0)
         gr_write_u8(out->writer, (uint8_t)(m->ack.further_count - 1));
     for (uint32_t i = 0; i < m->ack.further_count; i++)
@@ -234,7 +76,8 @@ GR_FRAME_WRITE(ack)
 
 GR_FRAME_READ(ack)
 {
-    uint8_t flags = gr_field_read_u8(in, ACK_DURABLE | ACK_REPORT | ACK_FURTHER);
+    uint8_t flags = gr_field_read_u8(in, 2 * ACK_OTHER_STAMP - 1);
+    m->ack.has_other_stamp = flags & ACK_OTHER_STAMP;
     m->ack.durable = flags & ACK_DURABLE;
     if (flags & ACK_FURTHER) {
         m->ack.further_count = gr_field_read_u8(in, GR_ACK_CALLS_MAX - 2) + 1U;

@@ -4,6 +4,8 @@
 #include "wire/ballot.h"
 #include "wire/peer/frame_inside.h"
 
+enum { ENDS_CLAIMS = 1 << 2 }; // added to the bid
+
 enum {
     REACHES = 1 << 0,
     IS_LOW = 1 << 1,
@@ -28,7 +30,9 @@ GR_FRAME_WRITE(ballot)
     gr_assert((ballot->kind == GR_BALLOT_PROPOSE) == (ballot->state != NULL));
     gr_write_varint(out->writer, m->ballot.partition);
     gr_write_u8(out->writer, (uint8_t)ballot->kind);
-    gr_write_u8(out->writer, (uint8_t)ballot->bid);
+    gr_write_u8(out->writer, (uint8_t)(ballot->bid | ballot->ends_claims * ENDS_CLAIMS));
+    if (ballot->kind == GR_BALLOT_SITE_POLL)
+        gr_write_u8(out->writer, ballot->avoided);
     if (ballot->state != NULL)
         gr_field_write_strict_state(out, ballot->state);
     else
@@ -40,8 +44,13 @@ GR_FRAME_READ(ballot)
     struct gr_ballot *ballot = gr_arena_new(in->arena, struct gr_ballot);
     m->ballot.request = ballot;
     m->ballot.partition = (uint32_t)gr_field_read_varint(in, GR_PARTITIONS_MAX - 1);
-    ballot->kind = (enum gr_ballot_kind)gr_field_read_u8(in, GR_BALLOT_ACCEPT_LOSS);
-    ballot->bid = (enum gr_bid)gr_field_read_u8(in, GR_BID_NEEDED);
+    ballot->kind = (enum gr_ballot_kind)gr_field_read_u8(in, GR_BALLOT_SITE_POLL);
+    uint8_t bid = gr_field_read_u8(in, ENDS_CLAIMS | GR_BID_NEEDED);
+    ballot->ends_claims = bid & ENDS_CLAIMS;
+    ballot->bid = (enum gr_bid)(bid & ~ENDS_CLAIMS);
+    in->reader.bad |= ballot->bid > GR_BID_NEEDED;
+    if (ballot->kind == GR_BALLOT_SITE_POLL)
+        ballot->avoided = gr_read_u8(&in->reader);
     ballot->state = ballot->kind == GR_BALLOT_PROPOSE ? read_state(in) : NULL;
     ballot->epoch = ballot->state != NULL ? ballot->state->epoch : gr_field_read_epoch(in);
 }

@@ -2,9 +2,10 @@
 // of frame.c apply.
 //
 // Owns nothing.
+#include "wire/peer/frame_command.h"
+
 #include "core/data/pages.h"
 #include "wire/backup/entry.h"
-#include "wire/peer/frame_inside.h"
 
 enum {
     HAS_SCOPE = 1 << 0, // of both kinds of request
@@ -19,6 +20,7 @@ enum {
     HAS_METADATA = 1 << 4,
     HAS_DEFAULT_TTL = 1 << 5,
     RENEWS_TTL = 1 << 6,
+    HAS_TTL_FROM = 1 << 7,
     // RESTORE
     CONTINUES = 1 << 0,
     HAS_MORE = 1 << 1,
@@ -28,71 +30,30 @@ enum {
     ANYHOW = 1 << 3,
     COUNTED = 1 << 4,
     BARE = 1 << 5,
-    SHARES = 1 << 6, // likewise
+    // Protocol 8 may set 1 << 6 to ask for a shared lock. It gets an exclusive one.
     IGNORES_STRING = 1 << 7,
     // COMMIT
     KEEPS_LOCK = 1 << 0,
     CONFIRMS = 1 << 1,
-    // RESULT
-    EXISTED = 1 << 0,
-    WRITTEN = 1 << 1,
-    GRANTED = 1 << 2,
-    DISK_FULL = 1 << 3,
-    MORE = 1 << 4,
-    KEEPS_VALUE = 1 << 4, // with GRANTED
-    DIFFER = 1 << 5,
-    DEGRADED = 1 << 6,
-    HAS_TIME = 1 << 7,
+    FOLLOWS = 1 << 2,
     // Added to the kind of a COMMAND
     KIND_MASK = 3,
     KIND_DEGRADED = 1 << 2,
     KIND_ACCEPTS_FULL = 1 << 3,
     KIND_FAILS_OVER = 1 << 4,
     KIND_HAS_TIME = 1 << 5,
-    KIND_INSISTS = 1 << 6, // likewise
-    KIND_STRICT = 1 << 7,  // likewise; a byte follows, with these flags:
-    STRICT_PREFERRED = 1,
-    STRICT_URGENT = 1 << 1,
-    STRICT_PEEKS = 1 << 2,
-    STRICT_PUT = 1 << 3,
-    TIMEOUT_MS_MAX = 3600 * 1000,
+    KIND_INSISTS = 1 << 6,
+    KIND_HAS_MODE = 1 << 7, // It is not GR_MODE_CLAIM. A byte follows, with these fields:
+    MODE_PREFERRED = 1,
+    MODE_URGENT = 1 << 1,
+    MODE_PEEKS = 1 << 2,
+    MODE_PUT = 1 << 3,
+    MODE_SHIFT = 4,            // two bits: GR_MODE_STRICT minus the mode
+    MODE_CONDITIONAL = 1 << 6, // Strict keys imply it.
+    MODE_STAMP = 1 << 7,       // It follows.
+    // Added to the number of keys in a MATCH
+    MATCH_FOR_EXPIRY = 1 << 7,
 };
-
-static uint8_t bit(bool set, unsigned flag)
-{
-    return set ? (uint8_t)flag : 0;
-}
-
-static void require(struct gr_field_in *in, bool condition)
-{
-    if (!condition)
-        gr_reader_fail(&in->reader);
-}
-
-// Rounded up to whole milliseconds.
-static void write_span(struct gr_writer *w, struct gr_span span)
-{
-    gr_write_varint(w, (uint64_t)GR_MIN((span.ns + 999999) / 1000000, TIMEOUT_MS_MAX));
-}
-
-static struct gr_span read_span(struct gr_field_in *in)
-{
-    return gr_span_ms((int64_t)gr_field_read_varint(in, TIMEOUT_MS_MAX));
-}
-
-// A client may name a time before 1970, so every value is valid.
-static struct gr_wall read_wall(struct gr_field_in *in)
-{
-    return (struct gr_wall){(int64_t)gr_read_varint(&in->reader)};
-}
-
-// A time that a flag has announced is not 0.
-static uint64_t read_time(struct gr_field_in *in, bool is_present)
-{
-    uint64_t time = is_present ? gr_read_u64(&in->reader) : 0;
-    require(in, (time != 0) == is_present);
-    return time;
-}
 
 // ---- COMMAND ---------------------------------------------------------------------------------
 
@@ -143,7 +104,8 @@ static void write_run(struct gr_field_out *out, const struct gr_request *request
     struct gr_writer *w = out->writer;
     uint8_t options = request->options | bit(request->has_metadata, HAS_METADATA) |
                       bit(request->default_ttl_s != 0, HAS_DEFAULT_TTL) |
-                      bit(request->renews_ttl, RENEWS_TTL);
+                      bit(request->renews_ttl, RENEWS_TTL) |
+                      bit(request->ttl_from.ms != 0, HAS_TTL_FROM);
     gr_write_u8(w, (uint8_t)request->verb);
     gr_write_u8(w, bit(has_scope(request), HAS_SCOPE) | bit(request->nx, NX) |
                        bit(request->xx, XX) | bit(request->keep_ttl, KEEP_TTL) |
@@ -153,6 +115,8 @@ static void write_run(struct gr_field_out *out, const struct gr_request *request
         gr_write_u8(w, options);
     if (options & HAS_DEFAULT_TTL)
         gr_write_varint(w, request->default_ttl_s);
+    if (options & HAS_TTL_FROM)
+        gr_write_varint(w, (uint64_t)request->ttl_from.ms);
     if (has_scope(request))
         gr_field_write_scope(out, &request->scope);
     for (uint32_t i = 0; request->values != NULL && i < request->scope.count; i++)
@@ -199,7 +163,7 @@ static void read_run(struct gr_field_in *in, struct gr_request *request)
     request->op = GR_OP_UPDATE;
     request->verb = (enum gr_verb)gr_field_read_u8(in, GR_VERB_MARK);
     uint8_t flags = gr_read_u8(&in->reader);
-    uint8_t options = flags & HAS_OPTIONS ? gr_field_read_u8(in, 2 * RENEWS_TTL - 1) : 0;
+    uint8_t options = flags & HAS_OPTIONS ? gr_read_u8(&in->reader) : 0;
     require(in, (options != 0) == ((flags & HAS_OPTIONS) != 0));
     request->options = options & (HAS_METADATA - 1);
     request->has_metadata = options & HAS_METADATA;
@@ -208,6 +172,10 @@ static void read_run(struct gr_field_in *in, struct gr_request *request)
         request->default_ttl_s = (uint32_t)gr_field_read_varint(in, UINT32_MAX);
         require(in, request->default_ttl_s != 0 &&
                         (request->verb == GR_VERB_EXPIRE || gr_verb_may_create(request->verb)));
+    }
+    if (options & HAS_TTL_FROM) {
+        request->ttl_from.ms = (int64_t)gr_field_read_varint(in, INT64_MAX);
+        require(in, request->ttl_from.ms != 0);
     }
     request->nx = flags & NX;
     request->xx = flags & XX;
@@ -259,6 +227,24 @@ static const struct gr_record *read_replica(struct gr_field_in *in)
     return replica;
 }
 
+static void write_mode(struct gr_field_out *out, const struct gr_command *command)
+{
+    struct gr_writer *w = out->writer;
+    gr_write_u8(w,
+        (uint8_t)(bit(command->is_preferred, MODE_PREFERRED) |
+                  bit(command->is_urgent, MODE_URGENT) | bit(command->peeks, MODE_PEEKS) |
+                  bit(command->is_put, MODE_PUT) | (GR_MODE_STRICT - command->mode) << MODE_SHIFT |
+                  bit(command->is_conditional && command->mode != GR_MODE_STRICT,
+                      MODE_CONDITIONAL) |
+                  bit(command->stamp != 0, MODE_STAMP)));
+    gr_write_u8(w, command->avoided);
+    gr_write_varint(w, command->parts);
+    if (command->stamp != 0)
+        gr_write_u64(w, command->stamp);
+    if (command->is_put)
+        gr_field_write_context(out, &command->request.context);
+}
+
 GR_FRAME_WRITE(command)
 {
     const struct gr_command *command = m->command;
@@ -266,32 +252,27 @@ GR_FRAME_WRITE(command)
     const struct gr_request *request = &command->request;
     gr_assert(!command->local && (command->replica == NULL || command->kind != GR_COMMAND_COMMIT));
     gr_field_write_key(out, &request->key);
-    uint64_t time = command->kind == GR_COMMAND_RUN ? request->sent : (uint64_t)command->time_us;
+    uint64_t time = command->kind == GR_COMMAND_RUN      ? request->sent
+                    : command->kind == GR_COMMAND_COMMIT ? (uint64_t)command->time_us
+                                                         : 0;
     uint8_t kind = (uint8_t)command->kind | bit(time != 0, KIND_HAS_TIME) |
                    bit(command->degraded, KIND_DEGRADED) |
                    bit(command->accepts_full, KIND_ACCEPTS_FULL) |
                    bit(command->fails_over, KIND_FAILS_OVER) | bit(command->insists, KIND_INSISTS) |
-                   bit(command->linearizable, KIND_STRICT);
+                   bit(command->mode != GR_MODE_CLAIM, KIND_HAS_MODE);
     const uint8_t head[] = {kind, request->r, request->pr, request->w, request->pw, request->dw};
     gr_write_bytes(w, gr_bytes(head, sizeof head));
-    if (command->linearizable) {
-        gr_write_u8(
-            w, (uint8_t)(bit(command->is_preferred, STRICT_PREFERRED) |
-                         bit(command->is_urgent, STRICT_URGENT) |
-                         bit(command->peeks, STRICT_PEEKS) | bit(command->is_put, STRICT_PUT)));
-        gr_write_u8(w, command->avoided);
-        gr_write_varint(w, command->parts);
-        if (command->is_put)
-            gr_field_write_context(out, &request->context);
-    }
+    if (command->mode != GR_MODE_CLAIM)
+        write_mode(out, command);
     if (command->kind != GR_COMMAND_RUN)
         gr_write_varint(w, command->transaction);
     if (command->kind == GR_COMMAND_LOCK) {
+        if (command->mode == GR_MODE_AGREED)
+            gr_write_varint(w, (uint64_t)request->transaction.time.ms);
         gr_write_u64(w, command->age);
         gr_write_u8(w, bit(has_scope(request), HAS_SCOPE) | bit(command->has_lock, HAS_LOCK) |
                            bit(command->has_others, HAS_OTHERS) | bit(command->anyhow, ANYHOW) |
                            bit(command->counted, COUNTED) | bit(command->bare, BARE) |
-                           bit(command->shares, SHARES) |
                            bit(command->ignores_string, IGNORES_STRING));
         if (has_scope(request))
             gr_field_write_scope(out, &request->scope);
@@ -304,7 +285,8 @@ GR_FRAME_WRITE(command)
     gr_write_u64(w, request->id.run);
     gr_write_varint(w, request->id.number);
     if (command->kind == GR_COMMAND_COMMIT) {
-        gr_write_u8(w, bit(command->keeps_lock, KEEPS_LOCK) | bit(command->confirms, CONFIRMS));
+        gr_write_u8(w, bit(command->keeps_lock, KEEPS_LOCK) | bit(command->confirms, CONFIRMS) |
+                           bit(command->follows, FOLLOWS));
         gr_frame_write_piece(out, m, &command->draft);
         return;
     }
@@ -318,7 +300,6 @@ static void read_lock(struct gr_field_in *in, struct gr_command *command)
     command->age = gr_read_u64(&in->reader);
     uint8_t flags = gr_read_u8(&in->reader);
     command->ignores_string = flags & IGNORES_STRING;
-    command->shares = flags & SHARES;
     command->bare = flags & BARE;
     command->has_lock = flags & HAS_LOCK;
     command->has_others = flags & HAS_OTHERS;
@@ -329,19 +310,26 @@ static void read_lock(struct gr_field_in *in, struct gr_command *command)
     command->replica = read_replica(in);
 }
 
-static void read_strict(struct gr_field_in *in, struct gr_command *command)
+static void read_mode(struct gr_field_in *in, struct gr_command *command)
 {
-    uint8_t flags = gr_field_read_u8(in, 2 * STRICT_PUT - 1);
-    command->linearizable = true;
-    command->is_preferred = flags & STRICT_PREFERRED;
-    command->is_urgent = flags & STRICT_URGENT;
-    command->peeks = flags & STRICT_PEEKS;
-    command->is_put = flags & STRICT_PUT;
+    uint8_t flags = gr_read_u8(&in->reader);
+    command->mode = (enum gr_command_mode)(GR_MODE_STRICT - (flags >> MODE_SHIFT & 3));
+    bool is_strict = command->mode == GR_MODE_STRICT;
+    command->is_conditional = is_strict || (flags & MODE_CONDITIONAL);
+    command->is_preferred = flags & MODE_PREFERRED;
+    command->is_urgent = flags & MODE_URGENT;
+    command->peeks = flags & MODE_PEEKS;
+    command->is_put = flags & MODE_PUT;
     command->avoided = gr_field_read_u8(in, UINT8_MAX);
     command->parts = (uint32_t)gr_field_read_varint(in, UINT32_MAX);
+    command->stamp = read_time(in, flags & MODE_STAMP);
     if (command->is_put)
         command->request.context = gr_field_read_context(in);
-    require(in, !command->peeks || command->kind == GR_COMMAND_LOCK);
+    require(in, !(flags & MODE_CONDITIONAL) || command->mode == GR_MODE_AGREED);
+    require(in, command->parts == 0 || command->mode >= GR_MODE_AGREED);
+    require(in,
+        !command->peeks || (command->is_conditional &&
+                               command->kind == (is_strict ? GR_COMMAND_LOCK : GR_COMMAND_RUN)));
 }
 
 GR_FRAME_READ(command)
@@ -364,14 +352,16 @@ GR_FRAME_READ(command)
     request->dw = gr_field_read_u8(in, GR_REPLICAS_MAX);
     require(in,
         gr_quorum_fits(request->r, GR_REPLICAS_MAX) && gr_quorum_fits(request->w, GR_REPLICAS_MAX));
-    if (kind & KIND_STRICT)
-        read_strict(in, command);
+    if (kind & KIND_HAS_MODE)
+        read_mode(in, command);
     if (command->kind != GR_COMMAND_RUN) {
         command->transaction = gr_read_varint(&in->reader);
         require(in, command->transaction != 0);
     }
     if (command->kind == GR_COMMAND_LOCK) {
         require(in, !(kind & KIND_HAS_TIME));
+        if (command->mode == GR_MODE_AGREED)
+            request->transaction.time = read_wall(in);
         read_lock(in, command);
         return;
     }
@@ -381,11 +371,12 @@ GR_FRAME_READ(command)
     request->id.number = gr_read_varint(&in->reader);
     if (command->kind == GR_COMMAND_COMMIT) {
         command->time_us = (int64_t)time;
-        uint8_t flags = gr_field_read_u8(in, KEEPS_LOCK | CONFIRMS);
+        uint8_t flags = gr_field_read_u8(in, KEEPS_LOCK | CONFIRMS | FOLLOWS);
+        command->follows = flags & FOLLOWS;
         command->keeps_lock = flags & KEEPS_LOCK;
         command->confirms = flags & CONFIRMS;
         command->draft = gr_frame_read_piece(
-            in, m, command->linearizable ? GR_FIELD_VALUES_ALL : GR_FIELD_VALUES_ANY);
+            in, m, command->mode == GR_MODE_STRICT ? GR_FIELD_VALUES_ALL : GR_FIELD_VALUES_ANY);
         return;
     }
     request->sent = time;
@@ -394,117 +385,13 @@ GR_FRAME_READ(command)
     command->replica = read_replica(in);
 }
 
-// ---- RESULT ----------------------------------------------------------------------------------
-
-GR_FRAME_WRITE(result)
-{
-    const struct gr_result *result = m->result;
-    struct gr_writer *w = out->writer;
-    const struct gr_lock_grant *grant = result->grant;
-    gr_write_u8(w, (uint8_t)result->err);
-    gr_write_u8(w, (uint8_t)result->outcome);
-    gr_write_u8(w, bit(result->existed, EXISTED) | bit(result->written, WRITTEN) |
-                       bit(result->disk_full, DISK_FULL) | bit(grant != NULL, GRANTED) |
-                       bit(result->more != NULL, MORE) |
-                       bit(grant != NULL && grant->keeps_value, KEEPS_VALUE) |
-                       bit(grant != NULL && result->replicas_differ, DIFFER) |
-                       bit(result->degraded, DEGRADED) | bit(result->time_us != 0, HAS_TIME));
-    if (result->time_us != 0)
-        gr_write_u64(w, (uint64_t)result->time_us);
-    if (grant != NULL) {
-        gr_write_u64(w, grant->pen.actor.store);
-        gr_write_u64(w, grant->pen.actor.run);
-        gr_write_varint(w, grant->pen.member);
-        gr_write_varint(w, grant->pen.over);
-        if (gr_actor_is_strict(grant->pen.actor)) {
-            gr_write_u64(w, grant->term);
-            gr_write_varint(w, (uint64_t)grant->now.ms);
-        }
-        gr_field_write_record(out, &grant->state, false);
-        return;
-    }
-    const uint8_t counts[] = {result->acks, result->needed, result->quorum, result->reached,
-        result->primaries, result->durable, result->durable_needed};
-    gr_write_bytes(w, gr_bytes(counts, sizeof counts));
-    write_span(w, result->timeout);
-    gr_write_u64(w, (uint64_t)result->integer);
-    gr_write_varint(w, (uint64_t)result->expires.ms);
-    gr_write_block(w, result->old_value);
-    gr_field_spend(out, result->item_count);
-    gr_write_varint(w, result->item_count);
-    for (uint32_t i = 0; i < result->item_count; i++) {
-        gr_write_block(w, result->item[i].name);
-        gr_write_block(w, result->item[i].value);
-        gr_write_varint(w, result->item[i].rank);
-    }
-    if (result->more != NULL)
-        gr_field_write_section(out, result->more);
-}
-
-static const struct gr_lock_grant *read_grant(struct gr_field_in *in, bool keeps_value)
-{
-    struct gr_lock_grant *grant = gr_arena_new(in->arena, struct gr_lock_grant);
-    grant->pen.actor.store = gr_read_u64(&in->reader);
-    grant->pen.actor.run = gr_read_u64(&in->reader);
-    grant->pen.member = gr_field_read_varint(in, GR_MEMBER_ID_MAX);
-    grant->pen.over = gr_field_read_varint(in, UINT32_MAX);
-    if (gr_actor_is_strict(grant->pen.actor)) {
-        grant->term = read_time(in, true);
-        grant->now = read_wall(in);
-    }
-    in->parts = true;
-    grant->state = gr_field_read_record(in, GR_FIELD_VALUES_ANY);
-    grant->keeps_value = keeps_value;
-    require(in, keeps_value ? grant->state.count == 1 && grant->state.folder == NULL
-                            : gr_record_has_needed_values(&grant->state));
-    return grant;
-}
-
-GR_FRAME_READ(result)
-{
-    struct gr_result *result = gr_arena_new(in->arena, struct gr_result);
-    m->result = result;
-    result->err = (enum gr_err)gr_field_read_u8(in, GR_ERR_COUNT - 1);
-    result->outcome = (enum gr_outcome)gr_field_read_u8(in, GR_INDETERMINATE);
-    require(in, (result->err == GR_OK) == (result->outcome == GR_DONE));
-    uint8_t flags = gr_read_u8(&in->reader);
-    result->time_us = (int64_t)read_time(in, flags & HAS_TIME);
-    result->degraded = flags & DEGRADED;
-    require(in, (flags & GRANTED) || !(flags & (DIFFER | HAS_TIME)));
-    result->replicas_differ = flags & DIFFER;
-    result->existed = flags & EXISTED;
-    result->written = flags & WRITTEN;
-    result->disk_full = flags & DISK_FULL;
-    if (flags & GRANTED) {
-        require(in, result->err == GR_OK);
-        result->grant = read_grant(in, flags & KEEPS_VALUE);
-        return;
-    }
-    uint8_t *const counts[] = {&result->acks, &result->needed, &result->quorum, &result->reached,
-        &result->primaries, &result->durable, &result->durable_needed};
-    for (size_t i = 0; i < GR_COUNT(counts); i++)
-        *counts[i] = gr_read_u8(&in->reader);
-    result->timeout = read_span(in);
-    result->integer = (int64_t)gr_read_u64(&in->reader);
-    result->expires = read_wall(in);
-    result->old_value = gr_read_block(&in->reader, GR_VALUE_BYTES_MAX);
-    result->item_count = gr_field_read_count(in, 1);
-    struct gr_item *item = gr_arena_array(in->arena, struct gr_item, result->item_count);
-    for (uint32_t i = 0; i < result->item_count; i++) {
-        item[i].name = gr_read_block(&in->reader, GR_ELEMENT_NAME_BYTES_MAX);
-        item[i].value = gr_read_block(&in->reader, GR_VALUE_BYTES_MAX);
-        item[i].rank = gr_read_varint(&in->reader);
-    }
-    result->item = item;
-    result->more = flags & MORE ? gr_field_read_section(in) : NULL;
-}
-
 // ---- MATCH and MATCHED -----------------------------------------------------------------------
 
 GR_FRAME_WRITE(match)
 {
     gr_assert(m->match.key_count > 0 && m->match.key_count <= GR_MATCH_KEYS_MAX);
-    gr_write_u8(out->writer, (uint8_t)m->match.key_count);
+    gr_write_u8(
+        out->writer, (uint8_t)m->match.key_count | bit(m->match.is_for_expiry, MATCH_FOR_EXPIRY));
     for (uint32_t i = 0; i < m->match.key_count; i++) {
         gr_field_write_key(out, &m->match.key_list[i]);
         gr_write_u64(out->writer, m->match.fingerprint_list[i]);
@@ -513,8 +400,10 @@ GR_FRAME_WRITE(match)
 
 GR_FRAME_READ(match)
 {
-    m->match.key_count = gr_field_read_u8(in, GR_MATCH_KEYS_MAX);
-    require(in, m->match.key_count > 0);
+    uint8_t count = gr_read_u8(&in->reader);
+    m->match.is_for_expiry = count & MATCH_FOR_EXPIRY;
+    m->match.key_count = count & ~MATCH_FOR_EXPIRY;
+    require(in, m->match.key_count > 0 && m->match.key_count <= GR_MATCH_KEYS_MAX);
     struct gr_key *key = gr_arena_array(in->arena, struct gr_key, m->match.key_count);
     uint64_t *fingerprint = gr_arena_array(in->arena, uint64_t, m->match.key_count);
     for (uint32_t i = 0; i < m->match.key_count; i++) {

@@ -1,6 +1,6 @@
 // Preloaded into a node to simulate clock skew. The file $CLOCK_AHEAD holds one int64_t: the number
 // of seconds by which the clock is ahead. With $CLOCK_SUSPENDED, it is the time for which the machine
-// was suspended.
+// was suspended. With $CLOCK_PAUSED, it is negative, and moves all clocks, as the pause of a virtual machine does.
 #ifndef _GNU_SOURCE
 #define _GNU_SOURCE
 #endif
@@ -14,7 +14,7 @@
 #include <unistd.h>
 
 static const volatile int64_t *ahead;
-static int suspended;
+static int suspended, paused;
 static int (*real)(clockid_t, struct timespec *);
 
 __attribute__((constructor)) static void begin(void)
@@ -27,6 +27,7 @@ __attribute__((constructor)) static void begin(void)
     if (at != MAP_FAILED)
         ahead = at;
     suspended = getenv("CLOCK_SUSPENDED") != NULL;
+    paused = getenv("CLOCK_PAUSED") != NULL;
 }
 
 int clock_gettime(clockid_t clock, struct timespec *now)
@@ -34,8 +35,9 @@ int clock_gettime(clockid_t clock, struct timespec *now)
     if (real == NULL)
         *(void **)&real = dlsym(RTLD_NEXT, "clock_gettime");
     int failed = real(clock, now);
+    int is_cpu = clock < 0 || clock == CLOCK_PROCESS_CPUTIME_ID || clock == CLOCK_THREAD_CPUTIME_ID;
     if (failed == 0 && ahead != NULL &&
-        (clock == CLOCK_REALTIME || (suspended && clock == CLOCK_BOOTTIME)))
+        (clock == CLOCK_REALTIME || (paused && !is_cpu) || (suspended && clock == CLOCK_BOOTTIME)))
         now->tv_sec += *ahead;
     return failed;
 }

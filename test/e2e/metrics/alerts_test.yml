@@ -113,7 +113,7 @@ tests:
         alertname: GrammeStrictPartitionsRefusing
         exp_alerts:
           - exp_labels: {job: gramme, instance: bad, severity: critical}
-            exp_annotations: {summary: "bad has partitions that refuse commands on strict keys."}
+            exp_annotations: {summary: "bad has partitions that refuse conditional commands and strict keys."}
       - eval_time: 90m
         alertname: GrammeStoreNotWritable
         exp_alerts:

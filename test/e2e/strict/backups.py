@@ -6,7 +6,7 @@ from subprocess import CompletedProcess
 
 from lib import Cases, temporary_dir
 from strict import commands
-from strict.strict_cluster import LIMIT, Nodes
+from strict.strict_cluster import Nodes
 
 FIELDS, FIELD_BYTES = 12, 900_000  # two fields fill a part of a backup, and three exceed the limit
 MEMBERS = 6000  # a part has both the most elements and the most bytes
@@ -45,9 +45,7 @@ def check(cases: Cases, nodes: Nodes) -> None:
         single.ask_each(1, [("SELECT", 1), ("MSET", "s:huge", "x" * (3 << 20), "s:small", 1)])
         single.gramme("backup", backup, "--db", "1")
         done = single.gramme("restore", backup, "--db", "1", "--into-db", "0", "--dry-run")
-        cases.ok(done.returncode == 1 and "s:huge" in done.stderr and "1 loadable" in done.stdout,
-                 "a dry run names a string that is too large for a strict key", done)
+        cases.ok(done.returncode == 0 and "2 loadable" in done.stdout, "a dry run accepts a large strict string", done)
         done = single.gramme("restore", backup, "--db", "1", "--into-db", "0")
-        cases.ok(done.returncode == 1 and LIMIT in done.stderr and "s:huge" in done.stderr and
-                 single.ask(1, "GET", "s:small") == b"1",
-                 "a restore names a string that is too large for a strict key, and writes the other keys", done)
+        cases.ok(done.returncode == 0 and single.read(1, [("STRLEN", "s:huge"), ("GET", "s:small")]) == [3 << 20, b"1"],
+                 "a restore writes a string above 2 MiB to a strict key", done)

@@ -48,8 +48,9 @@ def check_contexts(cases: Cases, nodes: Nodes) -> None:
     cases.equal(nodes.ask(1, "EXISTS", "s:put"), 0, "GR.DEL with the present context deletes")
     replies = nodes.ask_each(1, [("HSET", "s:put", "a", 1), ("GR.PUT", "s:put", "", "d"), ("HLEN", "s:put")])
     cases.equal([str(replies[1]).split()[0], replies[2]], ["WRONGTYPE", 1], "GR.PUT replaces no collection")
-    cases.equal(nodes.ask(1, "GR.TICKET", "s:put"), "ERR idempotency tokens are not supported for strict keys",
-                "GR.TICKET is refused")
+    token = nodes.ask(1, "GR.TICKET", "s:once")
+    cases.equal([nodes.ask(node, "GR.INCR", "s:once", "ID", token) for node in (1, 2, 3)], [1] * 3,
+                "an idempotency token counts once")
 
 
 def check_pipelines(cases: Cases, nodes: Nodes) -> None:
@@ -69,8 +70,8 @@ def check_pipelines(cases: Cases, nodes: Nodes) -> None:
     replies = nodes.ask_each(2, [("SET", "s:large", value), ("SET", "s:large", value[:2 << 20]),
                                  ("MULTI",), ("SET", "s:{l}1", value[:1_500_000]), ("SET", "s:{l}2", value[:1_500_000]),
                                  ("EXEC",), ("EXISTS", "s:{l}1", "s:{l}2"), ("DEL", "s:large")])
-    cases.equal([LIMIT in str(replies[0]), replies[1], LIMIT in str(replies[5]), *replies[6:]],
-                [True, b"OK", True, 0, 1], "a write or a block above 2 MiB is refused with the limit")
+    cases.equal([*replies[:2], LIMIT in str(replies[5]), *replies[6:]], [b"OK", b"OK", True, 0, 1],
+                "one value may exceed 2 MiB, but a block with two keys is refused with the limit")
 
 
 def check_settings(cases: Cases, nodes: Nodes) -> None:
@@ -127,8 +128,8 @@ def check_http(cases: Cases, nodes: Nodes) -> None:
                  for path in paths], [1] * RACES, "of concurrent deletes with If-Match: *, one succeeds")
     nodes.ask_each(1, [("GR.BUCKET", "USE", "all"), ("SADD", "set", "a")])
     cases.equal([webs[0].put("/buckets/all/keys/set", "x").status,
-                 webs[0].put("/buckets/all/keys/large", "x" * (3 << 20)).status], [409, 413],
-                "a PUT replaces no collection, and one above the limit gets 413")
+                 webs[0].put("/buckets/all/keys/large", "x" * (3 << 20)).status], [409, 204],
+                "a PUT replaces no collection, and its value may exceed 2 MiB")
 
 
 def check_consistent(cases: Cases, nodes: Nodes) -> None:

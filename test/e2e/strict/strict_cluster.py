@@ -51,8 +51,12 @@ class Nodes(Cluster):  # type: ignore[misc]
         return dict(zip(reply[::2], reply[1::2])).get(b"strict")
 
     def is_strict(self, node: int, key: str) -> bool:
-        """Only a strict key has no idempotency tokens."""
-        return "not supported for strict keys" in str(self.read(node, [("GR.TICKET", key)])[0])
+        """Tests a key with that prefix. Only a strict key keeps no siblings."""
+        probe = key + ":probe"
+        replies = self.read(node, [("GR.PUT", probe, "", "a")]) + self.read(node, [("GR.PUT", probe, "", "b")])
+        values = self.read(node, [("GR.GET", probe)])[0][1]
+        self.read(node, [("DEL", probe)])
+        return not any(isinstance(reply, RespError) for reply in replies) and values == [b"b"]
 
 
 def text_of(reply: Any) -> Any:

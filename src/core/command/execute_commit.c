@@ -1,0 +1,121 @@
+// Collects the parts of a commit at their coordinator, and puts their writes into one proposal.
+//
+// The rules are those of commit_parts.c.
+//
+// Owns: node->gathering. The list of the parts is in the arena of the first to arrive.
+#include "core/command/execute.h"
+
+struct gr_commit_parts {
+    struct gr_map_node by_transaction;
+    struct gr_task *first;
+    struct gr_list all;
+};
+
+static struct gr_task *part_of(struct gr_list_node *link)
+{
+    return link == NULL ? NULL : GR_CONTAINER(link, struct gr_task, link);
+}
+
+// The result belongs to the caller.
+static struct gr_list take_parts(struct gr_node *node, struct gr_commit_parts *parts)
+{
+    gr_map_remove(&node->gathering, &parts->by_transaction);
+    return parts->all;
+}
+
+void gr_task_refuse_parts(struct gr_node *node, struct gr_task *part, enum gr_err err)
+{
+    struct gr_list all = take_parts(node, part->parts);
+    while ((part = part_of(gr_list_take(&all))) != NULL)
+        gr_task_refuse(node, part, err);
+}
+
+// commit_parts-1. *ret_weight is 0 if no part writes.
+static enum gr_err check(
+    struct gr_node *node, const struct gr_list *all, struct gr_term *term, size_t *ret_weight)
+{
+    bool adds = false;
+    *ret_weight = 0;
+    for (struct gr_task *part = part_of(all->first); part != NULL;
+        part = part_of(part->link.after)) {
+        const struct gr_key *key = gr_task_key(part);
+        struct gr_record *draft = &part->command.draft;
+        if (term == NULL || gr_task_has_lost_lock(node, part) ||
+            gr_latch_find(node, key)->is_agreeing ||
+            !gr_kept_value_restore(
+                gr_locks_find(node, key, &part->owner), &part->call.arena, draft))
+            return GR_ERR_RESTART;
+        if (gr_record_empty(draft))
+            continue;
+        if (!gr_draft_is_sound(draft, GR_STRICT_ACTOR) || gr_draft_shares(draft) > 0)
+            return GR_ERR_INVALID;
+        if (!gr_task_is_strict(part) && gr_dots_are_closed(node, key))
+            return GR_ERR_STRICT_CLOSED;
+        adds |= gr_term_adds(node, draft);
+        *ret_weight += gr_strict_weight(key, draft);
+    }
+    return *ret_weight == 0 ? GR_OK : gr_task_may_propose(node, term, *ret_weight, adds);
+}
+
+static void commit(struct gr_node *node, struct gr_commit_parts *parts)
+{
+    struct gr_term *term = gr_task_term(node, parts->first);
+    size_t weight;
+    enum gr_err err = check(node, &parts->all, term, &weight);
+    if (err != GR_OK) {
+        gr_task_refuse_parts(node, parts->first, err);
+        return;
+    }
+    bool has_round = weight > 0 || parts->first->command.confirms; // commit_parts-4
+    struct gr_list all = take_parts(node, parts);
+    struct gr_task *part;
+    for (part = part_of(all.first); part != NULL; part = part_of(part->link.after)) {
+        const struct gr_record *draft = &part->command.draft;
+        part->result = (struct gr_result){.written = !gr_record_empty(draft), .now = node->wall};
+        if (!gr_task_is_strict(part))
+            gr_pending_add(gr_latch_find(node, gr_task_key(part)), &part->pending);
+        if (part->result.written)
+            gr_task_propose(node, part, term, draft);
+    }
+    for (part = part_of(all.first); part != NULL && has_round; part = part_of(part->link.after))
+        gr_task_confirm(node, part, term, weight > 0);
+    while ((part = part_of(gr_list_take(&all))) != NULL) {
+        if (!part->command.keeps_lock) // Other commands may run now.
+            gr_locks_release(node, gr_task_key(part), &part->owner);
+        if (!has_round)
+            gr_task_reply(node, part);
+    }
+}
+
+void gr_task_gather(struct gr_node *node, struct gr_task *part)
+{
+    uint64_t hash = part->owner.transaction + part->partition;
+    for (struct gr_map_node *link = gr_map_first(&node->gathering, hash); link != NULL;
+        link = gr_map_again(link)) {
+        struct gr_commit_parts *other = GR_CONTAINER(link, struct gr_commit_parts, by_transaction);
+        if (other->first->partition == part->partition &&
+            other->first->owner.member == part->owner.member)
+            part->parts = other;
+    }
+    if (part->parts == NULL) {
+        part->parts = gr_arena_new(&part->call.arena, struct gr_commit_parts);
+        part->parts->first = part;
+        gr_map_insert(&node->gathering, &part->parts->by_transaction, hash);
+        gr_call_account(node, &part->call);
+    }
+    part->state = GR_TASK_GATHERING;
+    gr_list_append(&part->parts->all, &part->link);
+    if (part->parts->all.count >= part->parts->first->command.parts)
+        commit(node, part->parts);
+    else
+        gr_task_set_timer(node, part, part->call.timeout);
+}
+
+void gr_execute_deinit(struct gr_node *node)
+{
+    struct gr_map *all = &node->gathering;
+    for (uint32_t i = 0; i < all->bucket_count; i++)
+        while (all->bucket[i] != NULL)
+            gr_map_remove(all, all->bucket[i]);
+    gr_map_deinit(all);
+}
