@@ -6,7 +6,7 @@
 //       script, or a command that writes the key of the unit before. Gathering ends with the last such unit, or
 //       after GAP_MAX others in a row. Those are cheaper without a lock.
 //   redis_gather-3  A plain SET is no unit, because it must not fail with the key's coordinator. Neither
-//       is an increment under `w local`, which another node executes (dispatch-1).
+//       is an increment under `w local`.
 //   redis_gather-4  Units that include a block or script become visible in their order, unless write_order is
 //       `overlap`. Each key has one write, so only consecutive units on that key alone can share it.
 //       Gathering ends before any other reuse of a key.

@@ -1,4 +1,4 @@
-// Tests how terms begin and change hands after faults, and the claims that precede them.
+// Tests how terms begin and move to another node after faults, and the claims that precede them.
 #include <string.h>
 
 #include "core/replica/replica.h"

@@ -1,8 +1,8 @@
 // Commits a transaction: one write for each changed key, at that key's coordinator (§4.5).
 //
 // There is no two-phase commit. The agreed keys of one partition are written together (commit_parts.c), and any
-// other key on its own. A failure can therefore leave some keys written and others not. A round commits the changes so far. Most transactions have one
-// round, at their end.
+// other key on its own. A failure can therefore leave some keys written and others not. A round commits the changes
+// so far. Most transactions have one round, at their end.
 //
 //   commit-1  A round begins only when all locks have been granted. No lock is released earlier.
 //   commit-2  A round succeeds if all its writes reach W. If it fails and the transaction has certainly

@@ -1,7 +1,7 @@
 // Runs a single command as a transaction of its own, so that it keeps the key's lock between reads (§4.5).
 //
 // That is needed for a clear that must scan a paged key (exceptions.c), and for a pop that takes several
-// steps. The client sees one ordinary result.
+// steps. It also lets the commands of a hot key share a write. The client sees one ordinary result.
 //
 //   solo-1  The result is sent after the commit. If the commit fails, its outcome is the command's.
 //   solo-2  An attempt that has lost its lock has written nothing, and is repeated ATTEMPTS_MAX times.
