@@ -286,6 +286,21 @@ struct gr_announced {
     char address[GR_NAME_BYTES_MAX + 1]; // empty: nowhere
 };
 
+// roster_file.c.
+struct gr_roster_file {
+    char path[GR_DATADIR_PATH_BYTES + 8];
+    uv_timer_t timer;
+    uint64_t due_ms; // of the next write, or 0
+    bool has_failed; // The last write has failed, and that was logged.
+    uv_work_t work;
+    bool has_worker;
+    uv_mutex_t mutex;      // for the file and the fields below
+    struct gr_writer copy; // that the worker writes
+    bool is_superseded;    // The event loop has written a later version.
+    enum gr_err err;       // of the worker's write
+    char why[GR_WHY_BYTES];
+};
+
 struct gr_roster {
     struct gr_ring ring;     // of this node: its table has this node at 0
     struct gr_ring told[2];  // the same as the node was told of it, and the one before; they own
@@ -306,10 +321,7 @@ struct gr_roster {
     bool is_recovering; // recovery-2
     // gr_layout_improve of `layout`, in its arena. Version 0: it needs no plan.
     struct gr_layout planned;
-    char path[GR_DATADIR_PATH_BYTES + 8]; // the file FACTS
-    uv_timer_t save;
-    uint64_t save_ms; // when it fires; 0: everything is saved
-    bool save_said;   // that it failed was logged
+    struct gr_roster_file file;
 };
 
 void gr_roster_init(struct gr_server *server);
@@ -346,8 +358,12 @@ uint32_t gr_roster_where(
 void gr_roster_save(struct gr_server *server, uint64_t within_ms);
 // Performs a pending write of that file now. A failure is logged, and the write is retried.
 void gr_roster_flush(struct gr_server *server);
+bool gr_roster_is_unsaved(const struct gr_server *server);
+// Writes those facts to that file now. They include all that this node knows.
+[[nodiscard]] enum gr_err gr_roster_write(
+    struct gr_server *server, const struct gr_facts *facts, char *ret_why, size_t why_size);
 
-// The same at once. On failure ret_why holds one sentence.
+// Writes that file now. On failure ret_why holds one sentence.
 [[nodiscard]] enum gr_err gr_roster_save_now(
     struct gr_server *server, char *ret_why, size_t why_size);
 // A setting of the cluster as it is in force, and who has set it (agreed.c).

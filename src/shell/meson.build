@@ -37,6 +37,7 @@ gr_shell_sources = files(
     'membership/removal.c',
     'membership/replication.c',
     'membership/roster.c',
+    'membership/roster_file.c',
     'membership/spread.c',
     'membership/staged.c',
     'membership/strictness.c',

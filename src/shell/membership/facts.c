@@ -45,8 +45,9 @@ static const struct gr_known *next_kept(const struct gr_facts *facts, const stru
     return NULL;
 }
 
-static void encode(struct gr_writer *out, const struct gr_facts *facts)
+void gr_facts_encode(const struct gr_facts *facts, struct gr_writer *out)
 {
+    gr_writer_init(out, GR_FACTS_FILE_BYTES_MAX);
     uint32_t count = 0;
     const struct gr_known *known = NULL;
     while ((known = next_kept(facts, known)) != NULL)
@@ -71,27 +72,33 @@ static const char *advice(enum gr_err err)
                                    : "Check the directory's permissions and the disk";
 }
 
-enum gr_err gr_facts_write(
-    const char *path, const struct gr_facts *facts, char *ret_why, size_t why_size)
+enum gr_err gr_facts_write_encoded(
+    const char *path, const struct gr_writer *encoded, char *ret_why, size_t why_size)
 {
-    struct gr_writer out;
-    gr_writer_init(&out, GR_FACTS_FILE_BYTES_MAX);
-    encode(&out, facts);
     enum gr_err err = GR_ERR_INVALID;
-    if (out.bad) {
+    if (encoded->bad) {
         snprintf(ret_why, why_size,
             "The cluster metadata exceeds %d bytes, so %.300s was not updated. No cluster "
             "should reach this size; please report this as a bug.",
             GR_FACTS_FILE_BYTES_MAX, path);
     } else {
         char why[WHY_BYTES] = "";
-        err = gr_file_write_bytes(path, gr_writer_bytes(&out), 0600, why, sizeof why);
+        err = gr_file_write_bytes(path, gr_writer_bytes(encoded), 0600, why, sizeof why);
         size_t size = strlen(why);
         if (err != GR_OK)
             snprintf(ret_why, why_size,
                 "%.*s. %s, or this node may not find its peers after a full cluster restart.",
                 (int)(size > 0 && why[size - 1] == '.' ? size - 1 : size), why, advice(err));
     }
+    return err;
+}
+
+enum gr_err gr_facts_write(
+    const char *path, const struct gr_facts *facts, char *ret_why, size_t why_size)
+{
+    struct gr_writer out;
+    gr_facts_encode(facts, &out);
+    enum gr_err err = gr_facts_write_encoded(path, &out, ret_why, why_size);
     gr_writer_deinit(&out);
     return err;
 }

@@ -4,6 +4,7 @@
 #define GR_SHELL_FACTS_H
 
 #include "base/arena.h"
+#include "base/bytes.h"
 #include "base/error.h"
 #include "core/members/facts.h"
 
@@ -15,6 +16,10 @@ enum { GR_FACTS_FILE_FORMAT = 1, GR_FACTS_FILE_BYTES_MAX = 64 << 20 };
 // GR_ERR_NO_SPACE, GR_ERR_NOT_FOUND (the directory), GR_ERR_INVALID (over GR_FACTS_FILE_BYTES_MAX).
 [[nodiscard]] enum gr_err gr_facts_write(
     const char *path, const struct gr_facts *facts, char *ret_why, size_t why_size);
+// The two steps of gr_facts_write. The first initializes `out`, and the second may run on another thread.
+void gr_facts_encode(const struct gr_facts *facts, struct gr_writer *out);
+[[nodiscard]] enum gr_err gr_facts_write_encoded(
+    const char *path, const struct gr_writer *encoded, char *ret_why, size_t why_size);
 // The facts that were written, values included, are in `arena`. Values are not looked into. On
 // failure nothing is returned and ret_why holds one sentence: GR_ERR_NOT_FOUND (there is no file),
 // GR_ERR_CORRUPT (these are not the bytes that were written), GR_ERR_FORMAT (written by a newer

@@ -20,7 +20,7 @@
 //   roster-6  Neither such a member nor a banned store is a source for a partition that has lost
 //       all its holders (source-1). The owners would wait for it forever.
 //
-// Owns: the ring; the file FACTS. Bounds: GR_MEMBERS_MAX members, GR_FACTS_MAX facts.
+// Owns: the ring. Bounds: GR_MEMBERS_MAX members, GR_FACTS_MAX facts.
 #include <stdio.h>
 #include <string.h>
 
@@ -43,44 +43,6 @@ static const struct gr_known *find_fact(
 static uint64_t own_id(const struct gr_server *server)
 {
     return server->talks.members.member[0];
-}
-
-// ---- the file --------------------------------------------------------------------------------
-
-enum gr_err gr_roster_save_now(struct gr_server *server, char *ret_why, size_t why_size)
-{
-    struct gr_roster *roster = &server->roster;
-    uv_timer_stop(&roster->save);
-    roster->save_ms = 0;
-    return gr_facts_write(roster->path, &server->talks.members.facts, ret_why, why_size);
-}
-
-static void on_save(uv_timer_t *timer)
-{
-    struct gr_server *server = timer->data;
-    char why[GR_WHY_BYTES];
-    bool failed = gr_roster_save_now(server, why, sizeof why) != GR_OK;
-    if (failed && !server->roster.save_said)
-        gr_log(GR_LOG_ERROR, "%s Retrying every 10 seconds.", why);
-    server->roster.save_said = failed;
-    if (failed)
-        gr_roster_save(server, SAVE_LATER_MS);
-}
-
-void gr_roster_save(struct gr_server *server, uint64_t within_ms)
-{
-    struct gr_roster *roster = &server->roster;
-    uint64_t at = uv_now(&server->loop) + within_ms;
-    if (roster->save_ms != 0 && roster->save_ms <= at)
-        return;
-    roster->save_ms = at;
-    uv_timer_start(&roster->save, on_save, within_ms, 0);
-}
-
-void gr_roster_flush(struct gr_server *server)
-{
-    if (server->roster.save_ms != 0)
-        on_save(&server->roster.save);
 }
 
 // ---- what this node says of itself -----------------------------------------------------------
@@ -575,17 +537,12 @@ static enum gr_err load(struct gr_server *server, char *ret_why, size_t why_size
     struct gr_arena arena = {0};
     struct gr_fact *fact = NULL;
     uint32_t count = 0;
-    enum gr_err err = gr_facts_read(server->roster.path, &arena, &fact, &count, ret_why, why_size);
+    enum gr_err err =
+        gr_facts_read(server->roster.file.path, &arena, &fact, &count, ret_why, why_size);
     for (uint32_t i = 0; err == GR_OK && i < count; i++)
         gr_members_load(&server->talks.members, &fact[i]);
     gr_arena_deinit(&arena);
     return err == GR_ERR_NOT_FOUND ? GR_OK : err;
-}
-
-void gr_roster_init(struct gr_server *server)
-{
-    gr_assert(uv_timer_init(&server->loop, &server->roster.save) == 0);
-    server->roster.save.data = server;
 }
 
 enum gr_err gr_roster_open(struct gr_server *server, char *ret_why, size_t why_size)
@@ -594,7 +551,7 @@ enum gr_err gr_roster_open(struct gr_server *server, char *ret_why, size_t why_s
     const char *name = gr_config_text(server->config, GR_SETTING_NAME);
     const char *path = gr_config_text(server->config, GR_SETTING_CLUSTER);
     bool joins = gr_config_text(server->config, GR_SETTING_JOIN)[0] != '\0';
-    snprintf(roster->path, sizeof roster->path, "%s/FACTS", server->datadir.path);
+    snprintf(roster->file.path, sizeof roster->file.path, "%s/FACTS", server->datadir.path);
     enum gr_err err = load(server, ret_why, why_size);
     if (err != GR_OK)
         return err;
@@ -629,20 +586,13 @@ enum gr_err gr_roster_open(struct gr_server *server, char *ret_why, size_t why_s
     gr_roster_take_agreed(server);
     gr_staged_learned(server);
     roster->news = false;
-    bool must_save = roster->save_ms != 0 || !known; // roster-3, recovery-1
+    bool must_save = gr_roster_is_unsaved(server) || !known; // roster-3, recovery-1
     return must_save ? gr_roster_save_now(server, ret_why, why_size) : GR_OK;
-}
-
-void gr_roster_close(struct gr_server *server)
-{
-    char why[GR_WHY_BYTES];
-    if (server->roster.save_ms != 0 && gr_roster_save_now(server, why, sizeof why) != GR_OK)
-        gr_log(GR_LOG_ERROR, "%s", why);
-    uv_close((uv_handle_t *)&server->roster.save, NULL);
 }
 
 void gr_roster_deinit(struct gr_server *server)
 {
+    uv_mutex_destroy(&server->roster.file.mutex);
     gr_ring_deinit(&server->roster.ring);
     gr_arena_deinit(&server->roster.arena);
 }

@@ -147,7 +147,7 @@ static void apply(struct gr_server *server, uint16_t member, struct gr_talk talk
     gr_members_on_message(&server->talks.members, member, &talk, gr_machine_now());
     (void)gr_roster_settle(server);
     // The change is in effect even if it cannot be saved. The next attempt logs the cause.
-    if (server->roster.save_ms != 0 && gr_roster_save_now(server, why, sizeof why) != GR_OK)
+    if (gr_roster_is_unsaved(server) && gr_roster_save_now(server, why, sizeof why) != GR_OK)
         gr_roster_save(server, 0);
 }
 

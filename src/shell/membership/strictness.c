@@ -140,7 +140,7 @@ static bool change(
                (gr_facts_take(&next, &fact[i], false) || next.refused == 0);
     }
     snprintf(ret_why, GR_WHY_BYTES, "The cluster metadata is full.");
-    bool saved = fits && gr_facts_write(server->roster.path, &next, ret_why, GR_WHY_BYTES) == GR_OK;
+    bool saved = fits && gr_roster_write(server, &next, ret_why, GR_WHY_BYTES) == GR_OK;
     for (uint32_t i = 0; i < count && saved; i++)
         (void)gr_talks_say(server, &fact[i]);
     if (saved) {
