@@ -18,8 +18,8 @@
 //       when older releases refuse its data directory.
 //   switch-2  On every link, the switchover announcement precedes all messages that depend on it.
 //       Existing links are notified before the node is, and a new link starts with a HELLO that
-//       carries the announcement. A node that receives a new format has therefore already recorded
-//       the switchover.
+//       carries the announcement. If its HELLO was sent earlier, the link is notified when it comes up.
+//       A node that receives a new format has therefore already recorded the switchover.
 //   switch-3  A node that has switched over has no link to a node that supports only older
 //       versions.
 //   switch-4  A node that cannot record the switchover has no links until it can.
@@ -98,13 +98,11 @@ void gr_switch_told(struct gr_server *server)
     (void)gr_roster_settle(server);
 }
 
-// switch-2.
-static void tell_links(struct gr_server *server)
+void gr_switch_announce(struct gr_server *server, uint16_t member)
 {
     struct gr_fact fact = spoken_fact();
     struct gr_talk talk = {.type = GR_TALK_FACTS, .id = 1, .fact_list = &fact, .fact_count = 1};
-    for (uint16_t m = 1; m < server->links.count; m++)
-        (void)gr_links_talk(server, m, &talk);
+    (void)gr_links_talk(server, member, &talk);
 }
 
 bool gr_switch_is_due(const struct gr_server *server)
@@ -131,7 +129,8 @@ void gr_switch_take(struct gr_server *server)
             "protocol and disk format and refuses older releases, so a downgrade is not "
             "possible",
             GR_FRAME_VERSION);
-        tell_links(server);
+        for (uint16_t m = 1; m < server->links.count; m++)
+            gr_switch_announce(server, m);
     }
     struct gr_event event = {.type = GR_EVENT_SPOKEN, .spoken = gr_switch_spoken(server)};
     if (server->node == NULL || gr_node_config(server->node)->spoken >= event.spoken)

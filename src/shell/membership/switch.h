@@ -17,6 +17,8 @@ bool gr_switch_is_possible(const struct gr_server *server);
 void gr_switch_look(struct gr_server *server);
 // A member that is past it says so. Likewise.
 void gr_switch_told(struct gr_server *server);
+// switch-2. Tells that member of the switchover, if it has a link.
+void gr_switch_announce(struct gr_server *server, uint16_t member);
 // The cluster has switched over, and this node has not written that down.
 bool gr_switch_is_due(const struct gr_server *server);
 // Does so, and tells the node; gr_links_part follows. Not within a step.

@@ -251,6 +251,8 @@ static void attach(struct gr_conn *conn, struct gr_peer_link *peer)
     if (calls_back && peer->dialled != NULL && peer->dialled->from[0] == '\0')
         gr_conn_close(peer->dialled, NULL);
     peer->conn = conn;
+    if (conn->handshake.self.frame_version_min < gr_switch_spoken(server))
+        gr_switch_announce(server, peer->member);
     gr_strictness_greet(server, peer->member);
     gr_spread_greet(server, peer->member);
     peer->secret = other->secret;
@@ -302,7 +304,7 @@ static void on_done(struct gr_conn *conn)
     }
     if (other->frame_version_min >= GR_FRAME_VERSION || gr_switch_is_due(server))
         gr_switch_told(server);
-    if (gr_strictness_is_uninformed(server))
+    if (gr_strictness_is_uninformed(server) || gr_conn_version(conn) < gr_switch_spoken(server))
         gr_links_part(server);
     if (conn->stream.closing)
         return;
@@ -320,23 +322,19 @@ void gr_links_part(struct gr_server *server)
         if (peer->conn != NULL && gr_roster_is_banned(server, peer->conn->handshake.peer.store))
             refuse_removed(peer->conn);
     }
-    // switch-2 to switch-4. What a HELLO said before the cluster switched over is not so any
-    // more.
+    // switch-3, switch-4.
     uint8_t spoken = gr_switch_spoken(server);
     bool due = gr_switch_is_due(server);
     for (struct gr_list_node *at = server->links.conns.first, *after; at != NULL; at = after) {
         after = at->after;
         struct gr_conn *conn = GR_CONTAINER(at, struct gr_conn, in_all);
-        bool met = conn->done && conn->peer != NULL;
         if (due)
             gr_conn_close(conn, "this node cannot record the disk format upgrade");
         else if (gr_strictness_is_uninformed(server))
             gr_conn_close(conn, "this node cannot save the patterns of strict keys");
-        else if (conn->handshake.self.frame_version_min < spoken &&
-                 (!met || gr_conn_version(conn) < spoken))
-            gr_conn_close(conn,
-                met ? "the peer protocol version is too old for this cluster; upgrade the peer"
-                    : NULL);
+        else if (conn->done && gr_conn_version(conn) < spoken)
+            gr_conn_close(
+                conn, "the peer protocol version is too old for this cluster; upgrade the peer");
     }
 }
 
