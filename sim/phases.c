@@ -35,7 +35,9 @@ static void draw_write_sizes(const struct sim *sim, struct gr_node_config *confi
 {
     if (config->page_rows == gr_node_config_default().page_rows)
         return;
-    config->batch_elements = 1 + sim->plan.seed / 32 % 3;
+    // The pieces of a long list would take longer than a timeout, and no command may fail in such a run.
+    if (!sim->strict.is_gentle)
+        config->batch_elements = 1 + sim->plan.seed / 32 % 3;
     config->rank_block_rows = 1;
     if (sim->scenario == SIM_SCENARIO_HEALTHY)
         config->write_elements = sim->plan.seed / 96 % 4 == 3 ? 1 : SIM_TX_NAMES;

@@ -25,7 +25,6 @@ struct state {
     struct sim_tx_value key[SIM_TX_KEYS];
     struct sim_tx_value watched[SIM_CLIENTS_MAX];
     int64_t next[SIM_CLIENTS_MAX + 1];
-    uint64_t lapsed; // the strings that a step has found expired, a bit each
 };
 
 struct search {
@@ -176,8 +175,6 @@ static bool replay(const struct search *search, const struct sim_tx_op *op, stru
         bool excused = is_excused(all, op, step);
         if (step->state != SIM_ANSWERED || step->op == GR_OP_COUNT)
             continue;
-        if (state->key[step->key].type == GR_TYPE_STRING && old.type == GR_TYPE_NONE)
-            state->lapsed |= 1U << step->key;
         if (step->op == GR_OP_GET) {
             if (!shows(step, &value) && !excused)
                 return false;
@@ -187,10 +184,8 @@ static bool replay(const struct search *search, const struct sim_tx_op *op, stru
         bool same = wrong == (step->err == GR_ERR_WRONG_TYPE) && (wrong || update(step, &value));
         if (!same && !excused)
             return false;
-        if (!equal(&old, &value)) { // an expired value stays for transactions that began earlier
+        if (!equal(&old, &value)) // an expired value stays for transactions that began earlier
             state->key[step->key] = value;
-            state->lapsed &= ~(UINT64_C(1) << step->key);
-        }
         if (step->verb != GR_VERB_MARK)
             continue;
         if (op->block && !excused && step->integer == op->mark &&
@@ -222,8 +217,18 @@ static struct state without_keys(const struct state *state, uint64_t keys)
     for (int key = 0; key < SIM_TX_KEYS; key++)
         if (keys >> key & 1)
             rest.key[key] = (struct sim_tx_value){0};
-    rest.lapsed &= ~keys;
     return rest;
+}
+
+// A bit for each.
+static uint64_t expired_strings(const struct state *state, int64_t now)
+{
+    uint64_t keys = 0;
+    for (int key = 0; key < SIM_TX_KEYS; key++)
+        if (state->key[key].type == GR_TYPE_STRING &&
+            at_time(&state->key[key], now).type == GR_TYPE_NONE)
+            keys |= UINT64_C(1) << key;
+    return keys;
 }
 
 static bool find_order(struct search *search, const struct state *state, int depth)
@@ -243,7 +248,7 @@ static bool find_order(struct search *search, const struct state *state, int dep
         const struct sim_tx_op *op = search->lane[lane][state->next[lane]];
         if (op == NULL || op->began > first->ended)
             continue;
-        uint64_t lapsed = state->lapsed & op->keys, deleted = 0;
+        uint64_t lapsed = expired_strings(state, op->ended_ms) & op->keys, deleted = 0;
         do { // execute-8. Any of them may have been deleted.
             struct state after = without_keys(state, deleted);
             after.next[lane]++;

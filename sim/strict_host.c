@@ -212,7 +212,7 @@ static void tend_drain(struct sim *sim)
 
 bool sim_strict_admits(struct sim *sim, int n)
 {
-    bool is_starting = sim_is_rolling(sim) && sim->node[n].life > 0 &&
+    bool is_starting = (sim_is_rolling(sim) || sim->strict.is_mild) && sim->node[n].life > 0 &&
                        sim->now - sim->node[n].bad_at < START_MS * (int64_t)MS;
     return sim_node_up(sim, n) && sim_clocks_know(sim, n) && !is_draining(sim, n) && !is_starting;
 }

@@ -209,7 +209,8 @@ void sim_strict_check_refusal(struct sim *sim, int node, uint32_t partition)
     const struct gr_strict_state *state = &rows.of[latest].state;
     unsigned harmed = sim->strict.partition[partition].harmed;
     for (int n = 0; n < sim->node_count; n++) { // restart-2
-        if (!sim->ring.member[n].out || rows.of[n].state.sequence > 0)
+        if (!sim->ring.member[n].gone &&
+            (!sim->ring.member[n].out || rows.of[n].state.sequence > 0))
             continue;
         rows.of[n].id = 0;
         harmed |= 1U << n;

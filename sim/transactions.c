@@ -539,6 +539,7 @@ static void end_operation(struct sim *sim, struct sim_tx_op *op)
 {
     struct sim_transactions *all = &sim->transactions;
     op->ended = sim_order(sim);
+    op->ended_ms = sim_clocks_time(sim, op->node).ms;
     for (int key = 0; key < SIM_TX_KEYS; key++)
         all->used_ns[key] = op->keys >> key & 1 ? sim->now : all->used_ns[key];
     uint64_t *unordered = &all->unordered[op->step[0].key];

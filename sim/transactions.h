@@ -99,6 +99,7 @@ struct sim_tx_op {
     bool overlaps;    // they may become visible in any order, as with write_order = overlap
     struct gr_transaction_tag tag;
     int64_t now, mark; // the time that it used for expiry; the reply to its WATCH
+    int64_t ended_ms;  // the time of its node when it ended
     uint64_t group;    // in which its latest step ran, or 0
     int in_flight;
     bool failed, ending, answered;

@@ -25,14 +25,10 @@ static bool has_flag(enum gr_call_kind kind, enum gr_call_flag flag)
     return flags_of[kind] & flag;
 }
 
-void *gr_call_new(struct gr_node *node, enum gr_call_kind kind, size_t bytes,
+static void *begin(struct gr_node *node, struct gr_call *call, enum gr_call_kind kind,
     const struct gr_asker *asker, struct gr_span timeout)
 {
-    gr_assert(bytes >= sizeof(struct gr_call));
     gr_assert(timeout.ns > 0);
-    struct gr_call *call = gr_hook_memory(NULL, bytes);
-    for (size_t i = 0; i < bytes; i++)
-        ((uint8_t *)call)[i] = 0;
     call->kind = kind;
     call->id = gr_node_id(node);
     call->asker = *asker;
@@ -46,6 +42,26 @@ void *gr_call_new(struct gr_node *node, enum gr_call_kind kind, size_t bytes,
     node->call_count++;
     node->tracked_count += has_flag(kind, GR_CALL_TRACKS);
     return call;
+}
+
+void *gr_call_new(struct gr_node *node, enum gr_call_kind kind, size_t bytes,
+    const struct gr_asker *asker, struct gr_span timeout)
+{
+    gr_assert(bytes >= sizeof(struct gr_call));
+    return begin(node, memset(gr_hook_memory(NULL, bytes), 0, bytes), kind, asker, timeout);
+}
+
+void *gr_call_new_in_arena(struct gr_node *node, enum gr_call_kind kind, size_t bytes,
+    size_t spare_bytes, const struct gr_asker *asker, struct gr_span timeout)
+{
+    gr_assert(bytes >= sizeof(struct gr_call));
+    struct gr_arena arena = {0};
+    gr_arena_reserve(&arena, bytes + spare_bytes);
+    struct gr_call *call = gr_arena_take_zero(&arena, bytes);
+    call->arena = arena;
+    call->arena.bytes -= bytes; // Like other calls, it counts only toward calls_max.
+    call->is_in_arena = true;
+    return begin(node, call, kind, asker, timeout);
 }
 
 void gr_call_rename(struct gr_node *node, struct gr_call *call, uint64_t id)
@@ -126,6 +142,8 @@ void gr_call_free(struct gr_node *node, struct gr_call *call)
     gr_timer_stop(&node->timers, &call->timer);
     gr_map_remove(&node->calls, &call->by_id);
     node->memory -= call->accounted;
-    gr_arena_deinit(&call->arena);
-    gr_hook_memory(call, 0);
+    struct gr_arena arena = call->arena;
+    if (!call->is_in_arena)
+        gr_hook_memory(call, 0);
+    gr_arena_deinit(&arena);
 }

@@ -52,6 +52,7 @@ void gr_asker_acked(struct gr_node *node, const struct gr_asker *asker, uint8_t 
 
 struct gr_call {
     enum gr_call_kind kind;
+    bool is_in_arena; // gr_call_new_in_arena
     uint64_t id;
     struct gr_map_node by_id;
     struct gr_list_node late; // answered, but still listening
@@ -66,6 +67,9 @@ struct gr_call {
 // A call of `bytes` bytes whose first member is struct gr_call; in node->calls, timer not set.
 void *gr_call_new(struct gr_node *node, enum gr_call_kind kind, size_t bytes,
     const struct gr_asker *asker, struct gr_span timeout);
+// The same in one allocation with `spare_bytes` of its arena, which must therefore never be cleared.
+void *gr_call_new_in_arena(struct gr_node *node, enum gr_call_kind kind, size_t bytes,
+    size_t spare_bytes, const struct gr_asker *asker, struct gr_span timeout);
 // Gives the call an id that was reserved for it, before anything has used its first id.
 void gr_call_rename(struct gr_node *node, struct gr_call *call, uint64_t id);
 void *gr_call_find(struct gr_node *node, enum gr_call_kind kind, uint64_t id);

@@ -379,11 +379,6 @@ bool gr_health_timer(struct gr_node *node)
 
 // ---- what follows from it ----------------------------------------------------------------------
 
-bool gr_health_is_awaited(const struct gr_node *node, uint16_t member)
-{
-    return gr_reach_is_reachable(node, member) && !node->peer[member].health.is_overdue;
-}
-
 struct gr_span gr_health_grace(const struct gr_node *node, uint16_t member)
 {
     int64_t late[2 * REFERENCES];

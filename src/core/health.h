@@ -40,8 +40,6 @@ struct gr_health_state {
     struct gr_stopwatch read, apply, sync;
 };
 
-// It is reachable and not overdue. A request waits for such a member even if its quorum does not need it.
-bool gr_health_is_awaited(const struct gr_node *node, uint16_t member);
 // health-8. How much longer than usual the peer may leave a ping unanswered.
 struct gr_span gr_health_grace(const struct gr_node *node, uint16_t member);
 // health-6. A write for this peer is sent only if its quorum needs it.

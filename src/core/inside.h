@@ -446,6 +446,19 @@ void gr_node_foreground(struct gr_node *node, struct gr_instant since);
 // See gr_throttle_pay.
 void gr_work_pay(struct gr_node *node, enum gr_work work, uint64_t cost, uint64_t traffic);
 
+// The link is up and the peer is not silent. True for this node.
+static inline bool gr_reach_is_reachable(const struct gr_node *node, uint16_t member)
+{
+    gr_assert(member < node->ring->member_count);
+    return (member == node->config.self || node->peer[member].up) && !node->peer[member].silent;
+}
+
+// It is reachable and not overdue. A request waits for such a member even if its quorum does not need it.
+static inline bool gr_health_is_awaited(const struct gr_node *node, uint16_t member)
+{
+    return gr_reach_is_reachable(node, member) && !node->peer[member].health.is_overdue;
+}
+
 // health-3. Other members are preferred to it. It may be this node.
 static inline bool gr_health_is_demoted(const struct gr_node *node, uint16_t member)
 {

@@ -27,6 +27,8 @@ struct gr_draw {
     bool may_read; // a plain one that can still read the key first (update-1)
     bool remove;   // it has no value
     bool exact;    // it replaces what its client has named: that says nothing of sums
+    bool
+        is_decided; // never sent: its coordinator has built it under the latch, so it needs no shares
     const struct gr_increment *count; // or NULL
     uint64_t bytes;                   // of the value
     struct gr_context seen;           // by its client, or by the read before a plain one
@@ -113,7 +115,8 @@ struct gr_command {
     struct gr_record draft;  // COMMIT (data/draft.h)
     // RUN, LOCK: the sender's replica, filled and without values (route-6), or NULL. It is not copied.
     const struct gr_record *replica;
-    gr_term_stamp stamp; // with `replica`: that of the sender
+    gr_term_stamp
+        stamp; // with `replica`: that of the sender. COMMIT: the grant's `term`, or 0 (locks-2)
     // Never sent. The node that received the request coordinates it without its replica (route-4).
     bool local;
     bool counts;     // COMMIT: the draft has increments
@@ -128,6 +131,8 @@ struct gr_command {
 void gr_command_copy(
     struct gr_arena *arena, const struct gr_command *command, struct gr_command *ret);
 size_t gr_command_bytes(const struct gr_command *command);
+// The same with its key: about what gr_command_copy takes from the arena.
+size_t gr_command_copy_bytes(const struct gr_command *command);
 // The elements that the coordinator reads for a RUN or a LOCK.
 struct gr_scope gr_command_scope(const struct gr_command *command);
 

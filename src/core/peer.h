@@ -64,8 +64,6 @@ bool gr_peer_accept(struct gr_peer *peer, uint64_t run, uint64_t sequence);
 
 // ---- reach.c --------------------------------------------------------------------------------
 
-// The link is up and the peer is not silent. True for this node.
-bool gr_reach_is_reachable(const struct gr_node *node, uint16_t member);
 // False: a command for this peer waits until it has answered a ping, which this call sends.
 bool gr_reach_is_fresh(struct gr_node *node, uint16_t member);
 // The peer is on probation, and a request from that time is as overdue as the ping of reach-1.

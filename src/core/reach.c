@@ -45,11 +45,6 @@ void gr_reach_soon(struct gr_node *node)
     look_by(node, node->now);
 }
 
-bool gr_reach_is_reachable(const struct gr_node *node, uint16_t member)
-{
-    return gr_node_peer_up(node, member) && !node->peer[member].silent;
-}
-
 // reach-7.
 static bool is_on_probation(const struct gr_node *node, const struct gr_peer *peer)
 {

@@ -54,15 +54,17 @@ struct gr_request gr_request_copy(struct gr_arena *arena, const struct gr_reques
 void gr_command_copy(
     struct gr_arena *arena, const struct gr_command *command, struct gr_command *ret)
 {
-    enum { SLACK_BYTES = 320 }; // alignment, and a small record that the coordinator reads
-    const struct gr_key *key = &command->request.key;
-    gr_arena_reserve(
-        arena, gr_command_bytes(command) + key->key.size + key->bucket.size + SLACK_BYTES);
     *ret = *command;
     copy_contents(arena, &ret->request);
     if (command->kind == GR_COMMAND_COMMIT)
         ret->draft = gr_record_copy(arena, &command->draft, false);
     ret->replica = NULL;
+}
+
+size_t gr_command_copy_bytes(const struct gr_command *command)
+{
+    const struct gr_key *key = &command->request.key;
+    return gr_command_bytes(command) + key->key.size + key->bucket.size + 4 * GR_ARENA_ALIGN;
 }
 
 size_t gr_command_bytes(const struct gr_command *command)
@@ -96,16 +98,16 @@ struct gr_scope gr_command_scope(const struct gr_command *command)
                                             : gr_request_scope(&command->request);
 }
 
-struct gr_result gr_result_copy(struct gr_arena *arena, const struct gr_result *result)
+void gr_result_copy(struct gr_arena *arena, const struct gr_result *result, struct gr_result *ret)
 {
-    struct gr_result copy = *result;
-    copy.old_value = gr_arena_copy(arena, result->old_value);
+    gr_assert(result != ret);
+    *ret = *result;
+    ret->old_value = gr_arena_copy(arena, result->old_value);
     struct gr_item *item = gr_arena_array(arena, struct gr_item, result->item_count);
     for (uint32_t i = 0; i < result->item_count; i++)
         item[i] = (struct gr_item){gr_arena_copy(arena, result->item[i].name),
             gr_arena_copy(arena, result->item[i].value), result->item[i].rank};
-    copy.item = item;
+    ret->item = item;
     if (result->more != NULL)
-        copy.more = gr_section_copy(arena, result->more);
-    return copy;
+        ret->more = gr_section_copy(arena, result->more);
 }

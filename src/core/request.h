@@ -356,6 +356,6 @@ struct gr_result {
 };
 
 // A copy of the result of an UPDATE that borrows nothing.
-struct gr_result gr_result_copy(struct gr_arena *arena, const struct gr_result *result);
+void gr_result_copy(struct gr_arena *arena, const struct gr_result *result, struct gr_result *ret);
 
 #endif

@@ -35,7 +35,7 @@
 
 #include "redis/redis_inside.h"
 
-enum { SPARE_MAX = 16, ARENA_IDLE_BYTES = 4 << 10 };
+enum { SPARE_MAX = 16, ARENA_IDLE_BYTES = 4 << 10, REPLY_IDLE_BYTES = 256 };
 
 // ---- commands: made and given back ---------------------------------------------------------
 
@@ -46,13 +46,14 @@ struct gr_redis_command *gr_redis_command_new(struct gr_redis *session)
         session->spare = (struct gr_redis_command *)cmd->link.after;
         session->spare_count--;
         struct gr_arena arena = cmd->arena;
-        *cmd = (struct gr_redis_command){.arena = arena};
+        struct gr_writer reply = cmd->reply;
+        *cmd = (struct gr_redis_command){.arena = arena, .reply = reply};
     } else {
         cmd = gr_hook_memory(NULL, sizeof *cmd);
         *cmd = (struct gr_redis_command){0};
+        gr_writer_init(&cmd->reply, session->output.size_max);
     }
     cmd->session = session;
-    gr_writer_init(&cmd->reply, session->output.size_max);
     return cmd;
 }
 
@@ -85,7 +86,9 @@ void gr_redis_command_free(struct gr_redis *session, struct gr_redis_command *cm
         gr_redis_command_destroy(cmd);
         return;
     }
-    gr_writer_deinit(&cmd->reply);
+    if (cmd->reply.capacity > REPLY_IDLE_BYTES)
+        gr_writer_deinit(&cmd->reply);
+    gr_writer_clear(&cmd->reply);
     gr_arena_deinit(&cmd->page);
     if (cmd->arena.bytes > ARENA_IDLE_BYTES)
         gr_arena_deinit(&cmd->arena);

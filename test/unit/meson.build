@@ -107,6 +107,7 @@ unit_tests = [
     ['types', trio_dep],
     ['terms', trio_dep],
     ['term_changes', trio_dep],
+    ['term_races', trio_dep],
     ['token_failures', trio_dep],
     ['term_failures', trio_dep],
     ['tokens', trio_dep],

@@ -291,6 +291,12 @@ static bool delay_first_commit(int from, int to, const struct gr_message *messag
     return is_command(message, GR_COMMAND_COMMIT) && ++seen_commands == 1;
 }
 
+static bool delay_first_write(int from, int to, const struct gr_message *message, size_t bytes)
+{
+    return is_command(message, GR_COMMAND_COMMIT) && !message->command->confirms &&
+           delay_first_commit(from, to, message, bytes);
+}
+
 static bool delay_second_lock(int from, int to, const struct gr_message *message, size_t bytes)
 {
     (void)from, (void)to, (void)bytes;
@@ -336,7 +342,7 @@ static void notices_a_lost_lock_at_the_next_grant(void)
 static void writes_the_proposal_of_a_move_last(void)
 {
     trio_expect(A, "SET {t}from v", "OK");
-    watch_commands(delay_first_commit);
+    watch_commands(delay_first_write);
     BEGIN_BLOCK("RENAME {t}from {t}to", "SET other 1");
     trio_pass(HALF_DELAY_MS);
     trio_check(seen_commands == 1, "only the other key has been sent");

@@ -472,7 +472,8 @@ static void copies_the_next_section(void)
     char name[] = "m";
     struct gr_section more = gr_section_all(GR_ORDER_SCORE);
     more.from.name = gr_bytes_text(name);
-    struct gr_result copy = gr_result_copy(&trio.arena, &(struct gr_result){.more = &more});
+    struct gr_result copy;
+    gr_result_copy(&trio.arena, &(struct gr_result){.more = &more}, &copy);
     name[0] = 'x';
     trio_check(copy.more != &more && gr_bytes_equal(copy.more->from.name, gr_bytes_text("m")),
         "the copy borrows nothing");

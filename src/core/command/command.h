@@ -272,8 +272,8 @@ struct gr_search {
 // The member that comes first, or -1.
 int gr_search_hint(const struct gr_node *node, const struct gr_command *command);
 // Before the command is sent to the next voter.
-void gr_search_aim(
-    const struct gr_node *node, const struct gr_search *search, struct gr_command *command);
+void gr_search_aim(const struct gr_node *node, const struct gr_search *search,
+    const struct gr_preference *list, struct gr_command *command);
 // After that result of the member, the next voter is tried.
 void gr_search_note_refusal(struct gr_node *node, struct gr_search *search,
     struct gr_command *command, uint16_t member, const struct gr_result *result);

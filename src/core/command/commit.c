@@ -125,7 +125,7 @@ static struct gr_record draft_of(struct gr_node *node, struct gr_used_key *key)
     return gr_node_is_wide(node, &draft) ? gr_record_copy(&key->copy.arena, &draft, false) : draft;
 }
 
-// commit_parts-3. The key's own commit follows.
+// commit_parts-3, commit_parts-4. The key's own commit follows.
 static void confirm_only(struct gr_node *node, struct gr_transaction *tx, struct gr_used_key *key)
 {
     struct gr_command command = gr_transaction_command(tx, key, GR_COMMAND_COMMIT);
@@ -176,7 +176,7 @@ static void send_key(struct gr_node *node, struct gr_transaction *tx, struct gr_
     gr_assert(tx->error.err == GR_OK || (tx->wrote && !tx->ordered)); // commit-3
     gr_assert(key->in_dirty.in || key->confirms ||
               (key->locked && tx->round == GR_ROUND_RELEASE)); // commit-4
-    if (tx->phase == GR_PHASE_CONFIRMS && key->last_part == NULL) {
+    if (tx->phase == GR_PHASE_CONFIRMS && (key->last_part == NULL || key->only_confirms)) {
         confirm_only(node, tx, key);
         return;
     }

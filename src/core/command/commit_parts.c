@@ -8,7 +8,8 @@
 //   commit_parts-3  Changes that are too large for one proposal are written key by key, after a round. With strict
 //       keys the commit is refused before any key is sent. So is that of a group, whose units then run alone.
 //   commit_parts-4  A partition that a transaction has only read confirms its term with a round, before any write is
-//       sent. Its locks then still held after the last grant elsewhere. A transaction in one partition needs no
+//       sent. Its locks then still held after the last grant elsewhere. So does each partition of a conditional
+//       transaction in several, which may have checked a key that it changes. A transaction in one partition needs no
 //       round if its grants were confirmed.
 //   commit_parts-5  Only the coordinator expires a strict key (execute-8), so a transaction sees it as it was at the
 //       grant. A group restarts instead, because some of its units may have begun after the expiry.
@@ -23,7 +24,7 @@ void gr_parts_on_grant(struct gr_node *node, struct gr_transaction *tx, struct g
 {
     bool is_first = !key->locked, is_strict = grant->mode == GR_MODE_STRICT;
     key->mode = grant->mode;
-    key->term = grant->term;
+    key->term = is_first ? grant->term : key->term; // locks-2
     key->wants_majority = gr_mode_wants_majority(
         node, grant->mode, &(struct gr_request){.r = key->r, .pr = key->pr, .w = key->w});
     key->has_majority = grant->has_majority && (is_first || key->has_majority);
@@ -153,6 +154,8 @@ enum gr_err gr_parts_plan(struct gr_node *node, struct gr_transaction *tx)
         if (has_term(key) && !add_key(find(node, &plan, key), tx, key))
             return GR_ERR_RESTART;
     }
+    bool checks_first =
+        (tx->class.is_conditional || tx->has_strict) && node->config.spoken >= GR_SPOKEN_TERMS;
     for (struct locked_partition *locked = plan.slot; locked < plan.slot + slots; locked++) {
         if (locked->first == NULL)
             continue;
@@ -161,8 +164,10 @@ enum gr_err gr_parts_plan(struct gr_node *node, struct gr_transaction *tx)
         if (!fits && (locked->has_strict || tx->units > 1)) // commit_parts-3
             return GR_ERR_LIMIT_STRICT;
         locked->agreed = fits ? locked->agreed : 0;
+        bool spans = locked->keys < tx->key_count;
         locked->first->confirms = // commit_parts-4
-            !fits || (!locked->has_changes && (locked->keys < tx->key_count || tx->is_unconfirmed));
+            !fits || (locked->has_changes ? spans && checks_first : spans || tx->is_unconfirmed);
+        locked->first->only_confirms = locked->has_changes;
     }
     link_changes(node, tx, &plan);
     bool keeps_locks = tx->has_stages && tx->dirty.count > 0; // commit_order-1

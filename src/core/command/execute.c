@@ -558,12 +558,15 @@ void gr_execute_start(
     struct gr_node *node, const struct gr_asker *asker, const struct gr_command *command)
 {
     const struct gr_request *request = &command->request;
-    if (command->parts == 0 && !gr_node_has_room(node, gr_command_bytes(command))) {
+    enum { READ_BYTES = 512 }; // a small record and a result
+    size_t bytes = gr_command_copy_bytes(command);
+    if (command->parts == 0 && !gr_node_has_room(node, bytes)) {
         gr_asker_refuse(node, asker, GR_ERR_BUSY);
         return;
     }
-    struct gr_task *task = gr_call_new(node, GR_CALL_EXECUTE, sizeof *task, asker,
-        request->timeout.ns > 0 ? request->timeout : node->config.write_timeout);
+    struct gr_task *task =
+        gr_call_new_in_arena(node, GR_CALL_EXECUTE, sizeof *task, bytes + READ_BYTES, asker,
+            request->timeout.ns > 0 ? request->timeout : node->config.write_timeout);
     gr_command_copy(&task->call.arena, command, &task->command);
     gr_call_account(node, &task->call);
     node->executing++;

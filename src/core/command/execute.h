@@ -59,6 +59,7 @@ struct gr_task {
     uint64_t term; // its id
     struct gr_strict_wait wait;
     enum gr_err term_end;                // why the term has ended during the task's put, or GR_OK
+    uint8_t majority;                    // of the owners, when it began to wait for a round
     bool is_agreed;                      // It has added a write to a proposal.
     const struct gr_strict_write *extra; // execute_reply-4: that write, or NULL
     struct gr_commit_parts *parts;       // GATHERING; in the arena of the first part
@@ -183,6 +184,11 @@ enum gr_term_use gr_task_use(const struct gr_node *node, const struct gr_task *t
 struct gr_term *gr_task_term(struct gr_node *node, const struct gr_task *task);
 // The task's transaction has locked the key before.
 bool gr_task_continues(const struct gr_task *task);
+// locks-2. The `term` of a grant. `lock` may be NULL.
+static inline uint64_t gr_task_grant_term(const struct gr_task *task, const struct gr_lock *lock)
+{
+    return (task->term + 2 * (lock != NULL ? lock->holder : 0)) | 1;
+}
 // True if the task needs a lock that it should already have, and that lock is lost.
 bool gr_task_has_lost_lock(struct gr_node *node, const struct gr_task *task);
 // GR_OK if the task can use this node's replica now. `term` is gr_task_term.

@@ -5,8 +5,7 @@
 
 bool gr_task_may_await_owners(const struct gr_node *node, const struct gr_task *task)
 {
-    struct gr_preference list =
-        gr_holder_readers(node, gr_ring_partition(node->ring, task->command.request.key.slot));
+    struct gr_preference list = gr_holder_readers(node, task->partition);
     bool may_answer = false;
     for (uint8_t i = 0; i < list.n; i++) {
         const struct gr_peer *owner = &node->peer[list.voter[i]];
@@ -15,28 +14,29 @@ bool gr_task_may_await_owners(const struct gr_node *node, const struct gr_task *
     return task->command.local && !task->awaits_owners && may_answer;
 }
 
+// holder-1. A former owner can still vote.
+static bool votes(const struct gr_node *node, uint32_t partition)
+{
+    if (gr_holder_owns(node, partition))
+        return node->partition[partition].held;
+    struct gr_preference list = gr_holder_list(node, partition);
+    return gr_put_may_draw(node, &list);
+}
+
 // execute-3.
-static enum gr_err check_partition(
-    const struct gr_node *node, uint32_t partition, const struct gr_preference *list)
+static enum gr_err check_replica(const struct gr_node *node, uint32_t partition)
 {
     if (node->store != GR_OK)
         return node->store;
-    if (!gr_put_may_draw(node, list) || !gr_holder_shows(node, partition))
+    if (!votes(node, partition) || !gr_holder_shows(node, partition))
         return GR_ERR_NOT_OWNER;
     return node->partition[partition].damage != NULL ? GR_ERR_LOADING : GR_OK; // dots-4
-}
-
-static enum gr_err check_replica(const struct gr_node *node, const struct gr_key *key)
-{
-    uint32_t partition = gr_ring_partition(node->ring, key->slot);
-    struct gr_preference list = gr_holder_list(node, partition);
-    return check_partition(node, partition, &list);
 }
 
 bool gr_may_coordinate(const struct gr_node *node, const struct gr_key *key)
 {
     return node->config.service == GR_SERVICE_READY && node->wall.ms > 0 && !node->low_space &&
-           check_replica(node, key) == GR_OK;
+           check_replica(node, gr_ring_partition(node->ring, key->slot)) == GR_OK;
 }
 
 enum gr_term_use gr_task_use(const struct gr_node *node, const struct gr_task *task)
@@ -67,7 +67,9 @@ bool gr_task_has_lost_lock(struct gr_node *node, const struct gr_task *task)
     if (!gr_task_continues(task) && !task->is_behind)
         return false;
     bool has_term = task->command.mode < GR_MODE_ORDERED || gr_task_term(node, task) != NULL;
-    bool has_lock = gr_locks_find(node, gr_task_key(task), &task->owner) != NULL;
+    const struct gr_lock *lock = gr_locks_find(node, gr_task_key(task), &task->owner);
+    uint64_t granted = task->command.kind == GR_COMMAND_COMMIT ? task->command.stamp : 0;
+    bool has_lock = lock != NULL && (granted == 0 || granted == gr_task_grant_term(task, lock));
     return !has_term ||
            (!has_lock && (gr_task_is_confirmed(task) || GR_RULE(node, LOST_LOCK_USED)));
 }
@@ -101,10 +103,9 @@ bool gr_task_may_coordinate(
     const struct gr_request *request = &task->command.request;
     bool serves = node->config.service == GR_SERVICE_READY && node->wall.ms > 0;
     uint32_t partition = task->partition;
-    struct gr_preference list = gr_holder_list(node, partition);
     enum gr_err err = serves ? check_mode(node, &task->command) : GR_ERR_LOADING;
     if (err == GR_OK)
-        err = gr_task_is_strict(task) ? node->store : check_partition(node, partition, &list);
+        err = gr_task_is_strict(task) ? node->store : check_replica(node, partition);
     if (node->low_space && (err == GR_OK || err == GR_ERR_STALLED) && !task->command.accepts_full)
         err = GR_ERR_NO_SPACE;
     if (err == GR_OK && task->call.asker.remote && !gr_task_is_strict(task) &&
@@ -114,9 +115,13 @@ bool gr_task_may_coordinate(
         *ret_refusal = (struct gr_result){.outcome = GR_REJECTED, .err = err, .now = node->wall};
         return false;
     }
+    uint8_t needed = GR_MAX(request->w, GR_MAX(request->pw, request->dw));
+    if (gr_task_is_strict(task) ||
+        (needed <= node->ring->n && gr_holder_all_serve(node, partition)))
+        return true;
+    struct gr_preference list = gr_holder_list(node, partition);
     struct gr_write quorums = {.w = request->w, .pw = request->pw, .dw = request->dw};
-    return gr_task_is_strict(task) ||
-           gr_put_is_possible(node, &task->call.asker, partition, &list, &quorums, ret_refusal);
+    return gr_put_is_possible(node, &task->call.asker, partition, &list, &quorums, ret_refusal);
 }
 
 // A single command has no transaction to restart, so it is sent again.
@@ -129,14 +134,13 @@ enum gr_err gr_task_check(
         return GR_ERR_NOT_COORDINATOR;
     if (gr_task_is_strict(task))
         return GR_OK;
-    return task->is_superseded ? GR_ERR_UNREACHABLE
-                               : check_replica(node, &task->command.request.key);
+    return task->is_superseded ? GR_ERR_UNREACHABLE : check_replica(node, task->partition);
 }
 
 bool gr_task_is_quorum_with_sender(const struct gr_node *node, const struct gr_task *task)
 {
     const struct gr_request *request = &task->command.request;
-    uint32_t partition = gr_ring_partition(node->ring, request->key.slot);
+    uint32_t partition = task->partition;
     if (gr_node_may_have_missed(node, partition)) // missed-3
         return false;
     struct gr_preference list = gr_holder_readers(node, partition);

@@ -64,7 +64,8 @@ static enum gr_err check_agreed(struct gr_node *node, const struct gr_task *task
     enum gr_err err = fits
                           ? gr_task_may_propose(node, turn->term, weight, gr_term_adds(node, delta))
                           : GR_ERR_LIMIT_STRICT;
-    if (err == GR_ERR_BUSY)
+    if (err == GR_ERR_BUSY ||
+        (err == GR_ERR_NO_SPACE && node->low_space && !task->command.accepts_full))
         return err;
     if (err != GR_OK)
         reject(decision, err);
@@ -193,7 +194,7 @@ void gr_task_grant(struct gr_node *node, struct gr_task *task, const struct gr_t
         .lacks_owners = task->read.lacks_owners,
         .is_ownerless = task->read.is_ownerless};
     if (gr_task_is_confirmed(task)) // locks-2
-        grant.term = (task->term + 2 * (lock != NULL ? lock->holder : 0)) | 1;
+        grant.term = gr_task_grant_term(task, lock);
     struct gr_result result = {.grant = &grant,
         .replicas_differ = task->replicas_differ,
         .degraded = task->read.is_degraded,

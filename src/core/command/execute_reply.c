@@ -44,7 +44,7 @@ void gr_task_refuse(struct gr_node *node, struct gr_task *task, enum gr_err err)
 
 void gr_task_keep_result(struct gr_node *node, struct gr_task *task, const struct gr_result *result)
 {
-    task->result = gr_result_copy(&task->call.arena, result);
+    gr_result_copy(&task->call.arena, result, &task->result);
     gr_call_account(node, &task->call);
 }
 
@@ -273,7 +273,7 @@ static void on_confirmed(struct gr_node *node, struct gr_strict_wait *wait, enum
         return;
     }
     if (task->is_agreed || gr_task_is_strict(task)) {
-        uint8_t majority = node->ring->n / 2 + 1;
+        uint8_t majority = GR_MIN(task->majority, node->ring->n / 2 + 1); // N may have changed.
         result->primaries = result->needed = result->quorum = result->reached = majority;
         result->acks = result->durable = result->written ? majority : 0;
     }
@@ -287,6 +287,7 @@ void gr_task_confirm(struct gr_node *node, struct gr_task *task, struct gr_term 
     if (!needs_majority(task)) // execute_reply-3
         patience.ns = GR_MIN(patience.ns, node->config.failover_timeout.ns);
     task->state = GR_TASK_CONFIRMING;
+    task->majority = node->ring->n / 2 + 1;
     task->wait.done = on_confirmed;
     gr_task_set_timer(node, task, patience);
     gr_term_await(node, term, &task->wait, writes);

@@ -6,9 +6,9 @@
 //   locks-1  A transaction of another node loses its locks when that node becomes unreachable. This
 //       node also asks once per failover_timeout whether the transaction still exists, because an
 //       UNLOCK can be lost, and a lock can be granted after its requester has given up.
-//   locks-2  A lock ends with its term. A grant names the term and the holder, so a transaction notices if it has lost an
-//       earlier lock in that partition. A lock of a replica is also void once the partition's clock has been reset. The transaction's
-//       copy of this node's share could not be continued safely (dots-4).
+//   locks-2  A lock ends with its term. A grant names the term and the holder, and the commit repeats them. A lost lock is
+//       therefore noticed even if a late request has taken it again. A lock of a replica is also void once the
+//       partition's clock has been reset. The transaction's copy of this node's share could not be continued safely (dots-4).
 //   locks-3  A lock stays valid when this node's actor changes. Its commit may add to a share of the
 //       earlier actor, so that actor is not reported as done before the lock ends (horizon-2).
 //   locks-4  A transaction of an overdue node (health-5) loses its locks if a writer or a claim waits for one of them.

@@ -4,6 +4,7 @@
 //       starting or draining. If the cluster's W is `local`, voters at this node's site come first.
 //   route-2  A command goes to another node only if it was never sent, was refused, or writes
 //       nothing. If a command that may write gets no reply, its outcome is INDETERMINATE.
+//       A late grant for an earlier attempt is ignored.
 //   route-3  A coordinator that is overloaded keeps its role: the command is sent to it again until
 //       write_timeout has passed. One whose storage engine has stalled keeps it for failover_timeout.
 //   route-4  If no owner takes the command, this node coordinates it without a replica, using only
@@ -48,6 +49,7 @@ struct route {
     bool pinned;         // route-5
     bool is_conditional; // wherever a majority agrees (classes-1)
     bool was_declined;   // claim-8
+    uint32_t partition;
     uint16_t target;
     struct gr_instant chosen;        // when `target` was
     struct gr_instant sent;          // to it
@@ -85,17 +87,16 @@ static int rank_of(const struct gr_node *node, uint32_t partition, uint16_t vote
     return 4 * is_far + 2 * gr_health_is_demoted(node, voter) + prefers_other;
 }
 
-static int choose(const struct gr_node *node, const struct gr_key *key, const struct route *route)
+static int choose(const struct gr_node *node, uint32_t partition, const struct gr_preference *list,
+    const struct route *route)
 {
-    uint32_t partition = gr_ring_partition(node->ring, key->slot);
-    struct gr_preference list = gr_holder_list(node, partition);
     int best = GR_ROUTE_ANY, best_rank = 0;
-    for (uint8_t i = 0; i < list.n && (best == GR_ROUTE_ANY || best_rank > 0); i++) {
-        if (!(list.held >> i & 1) || !is_candidate(node, route, list.voter[i]))
+    for (uint8_t i = 0; i < list->n && (best == GR_ROUTE_ANY || best_rank > 0); i++) {
+        if (!(list->held >> i & 1) || !is_candidate(node, route, list->voter[i]))
             continue;
-        int rank = rank_of(node, partition, list.voter[i]);
+        int rank = rank_of(node, partition, list->voter[i]);
         if (best == GR_ROUTE_ANY || rank < best_rank) {
-            best = list.voter[i];
+            best = list->voter[i];
             best_rank = rank;
         }
     }
@@ -104,7 +105,9 @@ static int choose(const struct gr_node *node, const struct gr_key *key, const st
 
 int gr_route_coordinator(const struct gr_node *node, const struct gr_key *key)
 {
-    return choose(node, key, NULL);
+    uint32_t partition = gr_ring_partition(node->ring, key->slot);
+    struct gr_preference list = gr_holder_list(node, partition);
+    return choose(node, partition, &list, NULL);
 }
 
 static void set_state(struct gr_node *node, struct route *route, unsigned state)
@@ -179,18 +182,19 @@ static void set_mode(const struct gr_node *node, struct route *route)
 }
 
 // GR_ROUTE_ANY: all voters have been tried.
-static int choose_next(const struct gr_node *node, const struct route *route)
+static int choose_next(
+    const struct gr_node *node, const struct route *route, const struct gr_preference *list)
 {
     const struct gr_command *command = &route->command;
     if (route->tried_count == GR_REPLICAS_MAX)
         return GR_ROUTE_ANY;
     if (!seeks_term(route))
-        return choose(node, &command->request.key, route);
+        return choose(node, route->partition, list, route);
     if (route->tried_count > 0 && gr_search_is_overdue(node, &route->search, &route->call, command))
         return GR_ROUTE_ANY;
     int next = gr_search_hint(node, command);
     bool has_hint = next >= 0 && is_candidate(node, route, (uint16_t)next);
-    next = has_hint ? next : choose(node, &command->request.key, route);
+    next = has_hint ? next : choose(node, route->partition, list, route);
     // Another site has a term of its own (election-7).
     bool leaves_site = next != GR_ROUTE_ANY && command->mode == GR_MODE_ORDERED &&
                        node->config.w == GR_QUORUM_LOCAL && node->peer[next].far;
@@ -243,19 +247,22 @@ static void next_target(struct gr_node *node, struct route *route)
         fail(node, route, GR_REJECTED, GR_ERR_RESTART);
         return;
     }
-    int next = choose_next(node, route);
+    struct gr_preference list = gr_holder_list(node, route->partition);
+    int next = choose_next(node, route, &list);
     if (route->tried_count > 0)
         gr_probe(&node->probes, GR_PROBE_COMMAND_FAILOVER);
+    if (route->chosen.ns != 0 && route->command.kind == GR_COMMAND_LOCK) // route-2
+        gr_call_rename(node, &route->call, gr_node_id(node));
     if (next == GR_ROUTE_ANY && route->was_declined && !route->command.insists) {
         route->command.insists = true; // claim-8
         route->tried_count = 0;
-        next = choose_next(node, route);
+        next = choose_next(node, route, &list);
     }
     if (next == GR_ROUTE_ANY && !route->command.accepts_full &&
         suits_full_owner(node, &route->command)) {
         route->command.accepts_full = true;
         route->tried_count = 0;
-        next = choose_next(node, route);
+        next = choose_next(node, route, &list);
     }
     if (next == GR_ROUTE_ANY && seeks_term(route)) {
         if (falls_back(node, route))
@@ -263,7 +270,7 @@ static void next_target(struct gr_node *node, struct route *route)
         return;
     }
     if (seeks_term(route))
-        gr_search_aim(node, &route->search, &route->command);
+        gr_search_aim(node, &route->search, &list, &route->command);
     if (next == GR_ROUTE_ANY) { // route-4
         gr_probe(&node->probes, GR_PROBE_COMMAND_OWNERLESS);
         route->command.local = true;
@@ -294,7 +301,7 @@ static bool send_command(struct gr_node *node, struct route *route)
         .deadline_ms = gr_node_remaining_ms(node, gr_call_end(&route->call)),
         .key = command->request.key,
         .command = command};
-    uint32_t partition = gr_ring_partition(node->ring, message.key.slot);
+    uint32_t partition = route->partition;
     struct gr_record own;
     struct gr_scope scope = gr_command_scope(command);
     if (command->kind != GR_COMMAND_COMMIT && command->request.r == 2 &&
@@ -306,12 +313,14 @@ static bool send_command(struct gr_node *node, struct route *route)
     if (command->kind == GR_COMMAND_RUN && command->mode != GR_MODE_STRICT)
         command->request.sent = gr_node_hybrid(node, 0);
     route->gives_up_from = gr_abandoned_from(node, &command->request);
-    if (node->config.spoken < GR_SPOKEN_TERMS)
+    if (node->config.spoken < GR_SPOKEN_TERMS) {
         command->request.ttl_from.ms = 0;
+        command->stamp = 0;
+    }
     bool sent = gr_node_send(node, route->target, &message);
     command->request.sent = 0;
     command->replica = NULL;
-    command->stamp = 0;
+    command->stamp = command->kind == GR_COMMAND_COMMIT ? command->stamp : 0;
     return sent;
 }
 
@@ -369,10 +378,11 @@ uint64_t gr_route_start(struct gr_node *node, const struct gr_asker *asker,
     }
     // The coordinator may wait one timeout for the lock, and another for the write.
     struct gr_span timeout = {2 * node->config.write_timeout.ns + node->config.failover_timeout.ns};
-    struct route *route = gr_call_new(node, GR_CALL_ROUTE, sizeof *route, asker,
-        asker->timed ? command->request.timeout : timeout);
+    struct route *route = gr_call_new_in_arena(node, GR_CALL_ROUTE, sizeof *route,
+        gr_command_copy_bytes(command), asker, asker->timed ? command->request.timeout : timeout);
     uint64_t id = route->call.id;
     route->if_paged = if_paged;
+    route->partition = gr_ring_partition(node->ring, command->request.key.slot);
     gr_command_copy(&route->call.arena, command, &route->command);
     gr_call_account(node, &route->call);
     if (at == GR_ROUTE_ANY) {

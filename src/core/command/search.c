@@ -38,10 +38,10 @@ int gr_search_hint(const struct gr_node *node, const struct gr_command *command)
 }
 
 // search-3.
-void gr_search_aim(
-    const struct gr_node *node, const struct gr_search *search, struct gr_command *command)
+void gr_search_aim(const struct gr_node *node, const struct gr_search *search,
+    const struct gr_preference *list, struct gr_command *command)
 {
-    command->avoided = gr_election_avoided(node, partition_of(node, command)) | search->failed;
+    command->avoided = gr_election_avoided(node, list) | search->failed;
     command->is_preferred = search->refusals == 0;
 }
 

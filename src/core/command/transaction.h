@@ -122,6 +122,7 @@ struct gr_used_key {
     struct gr_used_key *next_part; // in a circle; NULL: the key is committed on its own
     struct gr_used_key *last_part; // NULL unless it is the first of the circle
     bool confirms;                 // commit_parts-4: for its partition
+    bool only_confirms;            // The writes of that partition follow later.
     bool follows;                  // commit_parts-2
     uint8_t bytes[];
 };

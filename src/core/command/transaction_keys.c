@@ -105,6 +105,7 @@ struct gr_command gr_transaction_command(
         .transaction = tx->call.id,
         .age = tx->tag.age,
         .mode = key->mode,
+        .stamp = kind == GR_COMMAND_COMMIT ? key->term : 0,
         .must_agree = tx->tag.is_agreed,
         .local = key->locked && key->local,
         .refusal = key->locked ? key->refusal : GR_OK};

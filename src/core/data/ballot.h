@@ -30,7 +30,7 @@ struct gr_epoch {
     uint64_t run; // of the coordinator's node
 };
 
-// A salvaged store has promised this number, which no election reaches otherwise (restart-2).
+// A salvaged store or a corrupt row has promised this number, which no election reaches otherwise (restart-2).
 #define GR_EPOCH_SALVAGED (UINT64_C(1) << 32)
 
 static inline int gr_epoch_compare(struct gr_epoch a, struct gr_epoch b)

@@ -103,7 +103,10 @@ bool gr_share_lacks(const struct gr_sibling *share, const struct gr_sibling *oth
 
 bool gr_share_counts(const struct gr_sibling *share)
 {
-    return gr_share_read(share).seen_at < share->origin.time;
+    uint64_t seen_at;
+    gr_assert(share->share && share->value.size == GR_SHARE_BYTES);
+    memcpy(&seen_at, share->value.data + 2 * sizeof seen_at, sizeof seen_at);
+    return le64toh(seen_at) < share->origin.time;
 }
 
 // ---- what is shown ---------------------------------------------------------------------------

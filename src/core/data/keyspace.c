@@ -22,11 +22,13 @@ bool gr_keyspace_has(struct gr_bytes bucket, const struct gr_record *record)
 static inline void count(
     struct gr_arena *arena, struct gr_key_count *to, const struct gr_record *record, int64_t sign)
 {
-    bool is_string = record->count == 1 && record->folder == NULL && !record->sibling[0].share;
-    if (!is_string && !gr_value_exists(record))
+    bool is_single = record->count == 1 && record->folder == NULL;
+    const struct gr_sibling *only = record->sibling;
+    if (is_single ? only->share && !gr_share_counts(only) : !gr_value_exists(record))
         return;
-    int64_t ms =
-        is_string ? record->sibling[0].expires.ms : gr_value_counted_expiry(arena, record).ms;
+    int64_t ms = is_single && (!only->share || only->expires.ms == 0)
+                     ? only->expires.ms
+                     : gr_value_counted_expiry(arena, record).ms;
     to->keys += sign;
     if (ms == 0)
         return;

@@ -173,6 +173,16 @@ struct gr_preference gr_holder_list(const struct gr_node *node, uint32_t partiti
     return list;
 }
 
+bool gr_holder_all_serve(const struct gr_node *node, uint32_t partition)
+{
+    const uint16_t *owner = gr_ring_owners(node->ring, partition);
+    for (uint8_t i = 0; i < node->ring->n; i++)
+        if (!says(node, owner[i], partition) ||
+            (owner[i] != node->config.self && !node->peer[owner[i]].up))
+            return false;
+    return true;
+}
+
 struct gr_preference gr_holder_readers(const struct gr_node *node, uint32_t partition)
 {
     struct gr_preference list = gr_holder_list(node, partition);

@@ -32,6 +32,8 @@ bool gr_holder_owns(const struct gr_node *node, uint32_t partition);
 bool gr_holder_takes(const struct gr_node *node, uint32_t partition);
 // Returns true if this node serves reads of the partition.
 bool gr_holder_shows(const struct gr_node *node, uint32_t partition);
+// All owners hold the partition, and their links are up.
+bool gr_holder_all_serve(const struct gr_node *node, uint32_t partition);
 // Returns true if this node owns, holds or has data of the partition, and is not deleting it.
 bool gr_holder_has(const struct gr_node *node, uint32_t partition);
 // Returns true if the partition can take part in anti-entropy: this node has it, and a scrub has

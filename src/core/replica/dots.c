@@ -256,7 +256,7 @@ enum gr_err gr_dots_name(struct gr_node *node, const struct gr_keyop *op,
         return GR_ERR_LIMIT_SIBLINGS;
     if (draw->exact && is_typed(node, filled, is.counts))
         return GR_ERR_WRONG_TYPE;
-    if (!draw->plain &&
+    if (!draw->plain && !draw->is_decided &&
         (is.shares || (draw->exact && filled->folder !=
                                           NULL))) { // what it had not seen is none of its business
         struct gr_record read = *filled;

@@ -33,6 +33,7 @@ static struct gr_draw draw_of_draft(struct gr_put *put)
         .bytes = text == NULL || !gr_dot_is_provisional(&text->dot)
                      ? 0
                      : gr_value_size(text->value, text->has_metadata), // put-6
+        .is_decided = put->adopted,
         .seen = known.context,
         .shares = put->adopted || gr_context_empty(&known.context)
                       ? GR_RECORD_NOTHING
@@ -80,15 +81,16 @@ static struct gr_record name_siblings(struct gr_node *node, const struct gr_put 
     return gr_draft_name_siblings(&node->scratch, &put->write.draft, dot);
 }
 
-static struct gr_record seal(struct gr_node *node, struct gr_put *put, const struct gr_dot *dot)
+static struct gr_record seal(struct gr_node *node, struct gr_put *put, const struct gr_drawn *drawn)
 {
+    const struct gr_dot *dot = &drawn->dot;
     const struct gr_record *draft = &put->write.draft;
     const struct gr_sibling *text = gr_record_winner(draft);
     struct gr_record context = {.context = draft->context};
     struct gr_named named = {.key = put->key,
         .dot = *dot,
         .id = put->write.id,
-        .seen = gr_draft_known(&node->scratch, &context).context,
+        .seen = put->adopted ? drawn->seen : gr_draft_known(&node->scratch, &context).context,
         .touched = text != NULL && !gr_dot_is_provisional(&text->dot) ? draft : NULL};
     gr_node_emit(node, &(struct gr_effect){.type = GR_EFFECT_NAMED, .named = &named});
     uint32_t count = gr_draft_shares(draft);
@@ -105,7 +107,7 @@ struct gr_record gr_compose(struct gr_node *node, struct gr_put *put, const stru
     gr_assert(put->state == GR_PUT_WAITING && !put->answered); // put-1
     struct gr_write *write = &put->write;
     if (!gr_record_empty(&write->draft))
-        return seal(node, put, &drawn->dot);
+        return seal(node, put, drawn);
     if (write->origin.time <= drawn->above) {
         gr_probe(&node->probes, GR_PROBE_PUT_TIME_BEHIND);
         write->origin.time = gr_node_hybrid(node, drawn->above);

@@ -53,7 +53,7 @@ void gr_held_tell(struct gr_node *node, const struct gr_asker *asker, struct gr_
     }
     struct held *held = hold(node, asker, use);
     held->has_result = true;
-    held->result = gr_result_copy(&held->call.arena, result);
+    gr_result_copy(&held->call.arena, result, &held->result);
     gr_call_account(node, &held->call);
 }
 
@@ -73,7 +73,7 @@ static void hold_put_reply(
     held->write.read_first = NULL;
     held->write_timeout = put->timeout;
     held->first_put = put->call.id;
-    held->result = gr_result_copy(arena, result);
+    gr_result_copy(arena, result, &held->result);
     held->result.record.context = held->write.context;
     gr_call_account(node, &held->call);
 }

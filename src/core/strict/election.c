@@ -28,7 +28,7 @@ bool gr_election_is_fit(
     const struct gr_node *node, uint32_t partition, enum gr_term_use use, uint64_t settled)
 {
     const struct gr_partition *p = &node->partition[partition];
-    if (!gr_holder_shows(node, partition) || !gr_holder_takes(node, partition) || p->damage != NULL)
+    if (!gr_holder_shows(node, partition) || p->damage != NULL)
         return false;
     if (use != GR_USE_SITE && settled > 0 && gr_clock_base(&p->clock, GR_STRICT_ACTOR) < settled &&
         GR_RULE(node, STRICT_READS_BEHIND))
@@ -45,13 +45,20 @@ static bool may_meet_claims(const struct gr_node *node)
            node->now.ns - node->switched_at.ns < gr_span_ms(SWITCHOVER_MS).ns;
 }
 
-uint8_t gr_election_avoided(const struct gr_node *node, uint32_t partition)
+uint8_t gr_election_avoided(const struct gr_node *node, const struct gr_preference *list)
 {
-    struct gr_preference list = gr_holder_list(node, partition);
     unsigned avoided = 0;
-    for (uint8_t i = 0; i < list.n; i++)
-        avoided |= (unsigned)(gr_health_rank(node, list.voter[i]) > 0) << i;
+    for (uint8_t i = 0; i < list->n; i++)
+        if (gr_health_is_demoted(node, list->voter[i]) ||
+            !gr_health_is_awaited(node, list->voter[i]))
+            avoided |= 1U << i;
     return (uint8_t)avoided;
+}
+
+static uint8_t avoided_in(const struct gr_node *node, const struct gr_term *term)
+{
+    struct gr_preference list = gr_holder_list(node, term->partition);
+    return gr_election_avoided(node, &list);
 }
 
 // election-2. A candidate that avoids another voter does not replace a healthy coordinator.
@@ -60,7 +67,7 @@ static enum gr_bid bid_of(const struct gr_node *node, const struct gr_term *term
     const struct gr_candidacy *candidacy = &term->candidacy;
     if (term->is_upkeep || candidacy->insists)
         return GR_BID_NEEDED;
-    if (gr_election_avoided(node, term->partition) != 0 &&
+    if (avoided_in(node, term) != 0 &&
         (gr_health_rank(node, member) == 0 || gr_health_is_demoted(node, node->config.self)))
         return GR_BID_NONE;
     struct gr_preference list = gr_holder_list(node, term->partition);
@@ -81,7 +88,7 @@ static void send_question(struct gr_node *node, struct gr_term *term, uint16_t m
             .ends_claims = may_meet_claims(node)};
     if (term->candidacy.use == GR_USE_SITE) {
         ballot.kind = GR_BALLOT_SITE_POLL;
-        ballot.avoided = term->candidacy.insists ? 0 : gr_election_avoided(node, term->partition);
+        ballot.avoided = term->candidacy.insists ? 0 : avoided_in(node, term);
     }
     gr_elector_of(node, term, member)->is_asked = true;
     gr_elector_ask(node, term, member, term->question, &ballot);
@@ -380,7 +387,9 @@ enum gr_err gr_election_go_on(struct gr_node *node, struct gr_term *term)
     gr_assert(term->stage <= GR_TERM_PREPARES);
     if (term->question == 0)
         begin_stage(node, term, GR_TERM_POLLS);
-    if (term->is_opposed)
+    struct gr_epoch promised = gr_strict_of(node, term->partition)->row.promised;
+    if (term->is_opposed ||
+        (term->stage == GR_TERM_PREPARES && gr_epoch_compare(promised, term->epoch) > 0))
         return GR_ERR_NOT_COORDINATOR;
     if (node->now.ns - GR_MAX(term->began.ns, node->resumed_at.ns) >= node->config.write_timeout.ns)
         return GR_ERR_STRICT_QUORUM;

@@ -83,7 +83,7 @@ static bool has_majority(const struct gr_node *node, struct gr_term *term,
     const struct gr_voter_set *set, gr_elector_test *test)
 {
     int count = 0;
-    for (uint8_t i = 0; i < set->count; i++) {
+    for (uint8_t i = 0; i < set->count && 2 * count <= set->count; i++) {
         int member = gr_ring_find(node->ring, set->voter[i].member);
         if (member < 0)
             continue;

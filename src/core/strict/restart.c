@@ -3,7 +3,7 @@
 //   restart-1  A partition refuses if all members have promised and no state has a majority, or if a replica has
 //       a write beyond that state. It also refuses if no replica has all settled writes and exchanges cannot help.
 //   restart-2  A first state is created only if every member has promised, and none has a state or knows an
-//       agreed dot. No pattern may ever have been strict, and no store salvaged. Numbers would otherwise be used
+//       agreed dot. No pattern may ever have been strict, no store salvaged and no row corrupt. Numbers would otherwise be used
 //       twice. All members get that state, so that they remember it if the owners lose their disks.
 //       A member that is decommissioned and stopped does not count.
 //   restart-3  A refusing partition restarts by itself if no pattern is strict, or if every store is in memory.

@@ -108,7 +108,7 @@ void gr_term_on_ballot(struct gr_node *node, uint16_t peer, const struct gr_mess
 // ---- election.c, electors.c, delivery.c, voter.c -----------------------------------------------
 
 // A bit for each position whose voter this node cannot reach, or has demoted.
-uint8_t gr_election_avoided(const struct gr_node *node, uint32_t partition);
+uint8_t gr_election_avoided(const struct gr_node *node, const struct gr_preference *list);
 void gr_electors_on_vote(struct gr_node *node, uint16_t peer, const struct gr_message *message);
 // What a write counts for in the limits of ballot.h.
 size_t gr_strict_weight(const struct gr_key *key, const struct gr_record *write);

@@ -14,9 +14,10 @@
 //   term-5  A settled write leaves the state with the next proposal, or after TRIM_MS.
 //   term-6  The coordinator yields if it cannot serve, or to a bid once its term is old enough. A mere preference
 //       does not count while it has locks. It takes no new commands, and ends the term when those that have begun and their locks have ended.
+//       It waits for locks and puts at most for half of write_timeout.
 //   term-7  The voters follow the ring in two proposals: old and new together, then the new alone. The ids come
 //       from the promises of all new owners under that ring, because a node can leave and return with a new row. The
-//       voters never follow an older ring. A former voter is sent the final state only after it is chosen.
+//       owners must hold the partition, so a member without a replica is no voter (restart-2). The voters never follow an older ring. A former voter is sent the final state only after it is chosen.
 //   term-8  After this node may have missed an election (missed-1), it confirms its epoch before it proposes.
 //       So does a command whose read has met another stamp. The commands can then still be refused.
 //   term-9  The term ends if no write settles for two times write_timeout. While it reaches a majority it waits PATIENCE
@@ -132,9 +133,9 @@ static void adopt(struct gr_node *node, struct gr_term *term)
 // ---- yielding (term-6) -------------------------------------------------------------------------
 
 // term-4.
-static bool is_fit(struct gr_node *node, const struct gr_term *term, enum gr_term_use use)
+static bool is_fit(const struct gr_node *node, const struct gr_term *term, enum gr_term_use use)
 {
-    const struct gr_voter_row *row = &gr_strict_of(node, term->partition)->row;
+    const struct gr_voter_row *row = &node->strict->partition[term->partition].row;
     return gr_election_is_fit(
                node, term->partition, use, use == GR_USE_STRICT ? term->settled : 0) &&
            term->damages == node->partition[term->partition].damages && !term->is_opposed &&
@@ -303,8 +304,8 @@ static bool change_voters(struct gr_node *node, struct gr_term *term)
     }
     if (term->ring != node->ring_digest)
         return false;
-    if (state->ring > node->ring->version || !gr_electors_owners(node, term, &owners) ||
-        is_same_set(&state->voters, &owners))
+    if (state->ring > node->ring->version || !gr_upkeep_owners_hold(node, term->partition) ||
+        !gr_electors_owners(node, term, &owners) || is_same_set(&state->voters, &owners))
         return false;
     state->next = owners;
     state->ring = node->ring->version;
@@ -452,6 +453,9 @@ static enum gr_err lead(struct gr_node *node, struct gr_term *term)
         gr_strict_wake_at(node, &term->timer, term->resend_at.ns);
     if (term->writes.count > 0 && is_stuck(node, term))
         return GR_ERR_STRICT_QUORUM;
+    bool is_over = term->yields && gr_instant_reached(node->now, term->yields_until);
+    while (is_over && term->holders.first != NULL) // execute_reply-3: their puts have met a failure
+        gr_strict_wait_end(node, &term->holders, GR_ERR_STRICT_QUORUM);
     bool is_idle = term->round == 0 && term->writes.count + term->holders.count == 0;
     if (is_idle && term->trimmed == term->state.last) {
         tell_others(node, term);
@@ -461,7 +465,6 @@ static enum gr_err lead(struct gr_node *node, struct gr_term *term)
     if (!term->yields)
         return GR_OK;
     gr_term_wake(node, term, YIELD_LOOK_MS);
-    bool is_over = gr_instant_reached(node->now, term->yields_until);
     return is_idle && (is_over || !has_commands(node, term)) ? GR_ERR_NOT_COORDINATOR : GR_OK;
 }
 
@@ -578,6 +581,8 @@ void gr_term_refresh(struct gr_node *node, struct gr_term *term)
 bool gr_term_is_covered(
     const struct gr_node *node, const struct gr_term *term, const struct gr_clock *others)
 {
+    if (term->settled == 0)
+        return true;
     struct gr_clock own = gr_agreed_dots(&node->partition[term->partition].clock);
     if (others == NULL)
         return gr_clock_base(&own, GR_STRICT_ACTOR) >= term->settled;

@@ -196,12 +196,14 @@ bool gr_restart_finish(struct gr_node *node, struct gr_term *term, struct gr_str
 // All members have promised, and their highest state cannot be adopted. With GR_OK, term->state replaces it.
 [[nodiscard]] enum gr_err gr_restart_make_state(struct gr_node *node, struct gr_term *term);
 
-// ---- term.c, closing.c -------------------------------------------------------------------------
+// ---- term.c, upkeep.c, closing.c -------------------------------------------------------------------------
 
 // The partition has no term.
 struct gr_term *gr_term_begin(
     struct gr_node *node, uint32_t partition, const struct gr_candidacy *candidacy, bool is_upkeep);
 void gr_term_end(struct gr_node *node, struct gr_term *term, enum gr_err err);
+// term-7. All owners have reported that they hold the partition.
+bool gr_upkeep_owners_hold(const struct gr_node *node, uint32_t partition);
 // Reports this node's progress with its patterns.
 void gr_closing_look(struct gr_node *node);
 

@@ -53,6 +53,14 @@ uint32_t gr_upkeep_count_changes(const struct gr_node *node)
     return count;
 }
 
+bool gr_upkeep_owners_hold(const struct gr_node *node, uint32_t partition)
+{
+    for (uint8_t i = 0; i < node->ring->n; i++)
+        if (!gr_holder_says(node, gr_ring_owners(node->ring, partition)[i], partition))
+            return false;
+    return true;
+}
+
 static bool reaches_owners(const struct gr_node *node, uint32_t partition)
 {
     bool is_first =
@@ -77,6 +85,13 @@ static bool look_at(struct gr_node *node, uint32_t partition)
     if (!is_stuck && !at->is_refusing && !needs_voters(node, partition)) {
         at->due.ns = 0;
         return has_pending;
+    }
+    const struct gr_strict_state *state = &at->row.state;
+    bool only_follows = !is_stuck && !at->is_refusing && state->sequence > 0 &&
+                        !state->is_restarting && state->next.count == 0;
+    if (only_follows && !gr_upkeep_owners_hold(node, partition)) { // term-7
+        at->due.ns = 0;
+        return true;
     }
     int position = gr_ring_position(node->ring, partition, node->config.self);
     if (at->due.ns == 0)

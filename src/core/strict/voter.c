@@ -132,6 +132,8 @@ void gr_voter_forget(struct gr_node *node, uint32_t partition)
     if (at->row.id == 0 && !at->is_corrupt)
         return;
     at->row.id = 0;
+    if (at->is_corrupt) // restart-2
+        at->row.promised.number = GR_MAX(at->row.promised.number, GR_EPOCH_SALVAGED);
     write_row(node, partition);
 }
 

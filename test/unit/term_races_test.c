@@ -1,0 +1,311 @@
+// Tests terms whose messages, disks or ring change at a bad moment. Node A coordinates at first.
+#include "core/strict/term.h"
+#include "test/trio_inside.h"
+
+enum { HALF_DELAY_MS = TRIO_DELAY_MS / 2, UPKEEP_MS = 5000 };
+
+static struct gr_node *mutable_node(int node)
+{
+    return (struct gr_node *)trio_node(node);
+}
+
+static uint32_t partition_of(const char *name)
+{
+    return gr_ring_partition(trio_node(A)->ring, gr_key_slot(gr_bytes_text(name)));
+}
+
+static struct gr_strict_partition *voter_of(int node, const char *name)
+{
+    return gr_strict_of(mutable_node(node), partition_of(name));
+}
+
+// Only `node` sees its link to `peer` break and return.
+static void flap_link(int node, int peer)
+{
+    for (int up = 0; up < 2; up++)
+        trio_event(node, (struct gr_event){.type = GR_EVENT_LINK,
+                             .peer = (uint16_t)peer,
+                             .up = up,
+                             .run = trio_config(peer)->run});
+}
+
+static void receive(int node, int from, struct gr_message message)
+{
+    message.to = trio_config(node)->run;
+    message.run = trio_config(from)->run;
+    message.sequence = ++mutable_node(from)->peer[node].sequence;
+    trio_event(node,
+        (struct gr_event){.type = GR_EVENT_MESSAGE, .peer = (uint16_t)from, .message = &message});
+}
+
+static enum gr_message_type delayed_type;
+
+static bool delay_type_to_a(
+    int /*from*/, int to, const struct gr_message *message, size_t /*bytes*/)
+{
+    return to == A && message->type == delayed_type;
+}
+
+static void delay_to_a(enum gr_message_type type)
+{
+    delayed_type = type;
+    trio_watch(delay_type_to_a);
+}
+
+// ---- lock requests -----------------------------------------------------------------------------
+
+// The first two lock requests that A has been sent.
+static struct gr_message lock_request[2];
+static int lock_requests, commits;
+
+static void note_lock_request(int to, const struct gr_message *message)
+{
+    if (to != A || message->type != GR_MSG_COMMAND || message->command->kind != GR_COMMAND_LOCK ||
+        lock_requests == GR_COUNT(lock_request))
+        return;
+    struct gr_command *command = gr_arena_new(&trio.arena, struct gr_command);
+    gr_command_copy(&trio.arena, message->command, command);
+    struct gr_message *copy = &lock_request[lock_requests++];
+    *copy = *message;
+    copy->command = command;
+    copy->key = command->request.key;
+}
+
+static bool delay_first_commit(
+    int /*from*/, int to, const struct gr_message *message, size_t /*bytes*/)
+{
+    note_lock_request(to, message);
+    return message->type == GR_MSG_COMMAND && message->command->kind == GR_COMMAND_COMMIT &&
+           ++commits == 1;
+}
+
+static bool delay_results(int /*from*/, int to, const struct gr_message *message, size_t /*bytes*/)
+{
+    note_lock_request(to, message);
+    return message->type == GR_MSG_RESULT && message->result->grant != NULL;
+}
+
+static void begin_block_at_b(trio_watcher *watcher)
+{
+    trio_expect(A, "SET k old NX", "OK");
+    lock_requests = commits = 0;
+    trio_watch(watcher);
+    trio_expect(B, "MULTI", "OK");
+    trio_expect(B, "GET k", "QUEUED");
+    trio_expect(B, "APPEND k +", "QUEUED");
+    trio_begin(B, "EXEC");
+    trio_pass(1);
+}
+
+// locks-2.
+static void notices_a_lock_that_was_taken_again(void)
+{
+    begin_block_at_b(delay_first_commit);
+    flap_link(A, B);
+    trio_expect(A, "SET k newer XX", "OK");
+    receive(A, B, lock_request[0]);
+    trio_expect(B, "", "[newer 6]");
+    trio_everywhere("GET k", "newer+");
+}
+
+// route-2. The attempts can have different modes.
+static void tells_its_attempts_apart(void)
+{
+    begin_block_at_b(delay_results);
+    flap_link(B, A);
+    trio_expect(B, "", "[old 4]");
+    trio_check(lock_requests == 2, "B has asked A again");
+    trio_check(lock_request[0].id != lock_request[1].id, "the first grant cannot answer that");
+}
+
+static bool delay_second_lock(
+    int /*from*/, int to, const struct gr_message *message, size_t /*bytes*/)
+{
+    int before = lock_requests;
+    note_lock_request(to, message);
+    return before == 1 && lock_requests == 2;
+}
+
+// commit_parts-4. The block would otherwise overwrite the result of the next holder.
+static void checks_a_lock_that_it_deletes(void)
+{
+    trio_check(partition_of("lock") != partition_of("k"), "the keys are in two partitions");
+    trio_expect(A, "SET lock b NX", "OK");
+    trio_expect(A, "GETDEL k", "nil");
+    trio_expect(B, "WATCH lock", "OK");
+    lock_requests = 0;
+    trio_watch(delay_second_lock);
+    trio_expect(B, "MULTI", "OK");
+    trio_expect(B, "SET k b", "QUEUED");
+    trio_expect(B, "DEL lock", "QUEUED");
+    trio_begin(B, "EXEC");
+    trio_pass(HALF_DELAY_MS);
+    flap_link(A, B);
+    trio_expect(A, "SET lock a XX", "OK");
+    trio_expect(A, "SET k a NX", "OK");
+    trio_expect(B, "", "nil");
+    trio_everywhere("MGET lock k", "[a a]");
+}
+
+// ---- coordinators ------------------------------------------------------------------------------
+
+// execute-3.
+static void passes_a_command_on_when_its_disk_fills(void)
+{
+    trio_expect(A, "GETDEL k", "nil");
+    trio_slow(A, (struct trio_slowness){.distance_ms = HALF_DELAY_MS / 2});
+    trio_begin(A, "SET k a NX");
+    trio_pass(1);
+    trio_low_space(A, true);
+    trio_expect(A, "", "OK");
+}
+
+// term-6.
+static void yields_despite_a_slow_put(void)
+{
+    trio_expect(A, "GETDEL k", "nil");
+    trio_drop(GR_MSG_ACK, true);
+    trio_begin(A, "INCR k");
+    trio_pass(1);
+    gr_term_step_down(mutable_node(A), voter_of(A, "k")->term);
+    trio_pass(trio_config(A)->write_timeout.ns / 2'000'000 + TRIO_DELAY_MS);
+    trio_check(voter_of(A, "k")->term == NULL, "the term has ended");
+    trio_expect(A, "", "-INCOMPLETE");
+}
+
+static int reported_copies;
+
+static bool note_copies(
+    int /*from*/, int /*to*/, const struct gr_message *message, size_t /*bytes*/)
+{
+    if (message->type == GR_MSG_RESULT)
+        reported_copies = message->result->acks;
+    return false;
+}
+
+// execute_reply-4.
+static void reports_its_copies_after_n_has_grown(void)
+{
+    trio_anew_with(1);
+    trio_expect(B, "GETDEL k", "nil");
+    trio_drop(GR_MSG_DELTA, true);
+    trio_hold_syncs(true);
+    trio_watch(note_copies);
+    trio_begin(B, "SET k a NX");
+    trio_pass(TRIO_DELAY_MS + HALF_DELAY_MS);
+    trio_ring("ABC", "ABC");
+    trio_expect(B, "", "OK");
+    trio_check(reported_copies == 1, "only A has the write");
+}
+
+// ---- elections and voters ----------------------------------------------------------------------
+
+static bool prepares(int node, const char *name)
+{
+    const struct gr_term *term = voter_of(node, name)->term;
+    return term != NULL && term->stage == GR_TERM_PREPARES;
+}
+
+// election-1. The promises that it has collected are void.
+static void withdraws_after_promising_a_rival(void)
+{
+    trio_expect(A, "GETDEL k", "nil");
+    trio_restart(A);
+    delay_to_a(GR_MSG_VOTE);
+    trio_begin(A, "SET k a NX");
+    for (int ms = 0; ms < UPKEEP_MS && !prepares(A, "k"); ms++)
+        trio_pass(1);
+    trio_check(prepares(A, "k"), "A asks for promises");
+    const struct gr_strict_partition *at = voter_of(A, "k");
+    struct gr_ballot rival = {
+        .kind = GR_BALLOT_PREPARE, .epoch = {at->row.promised.number + 1, trio_config(B)->run}};
+    receive(A, B,
+        (struct gr_message){.type = GR_MSG_BALLOT,
+            .id = 1,
+            .ballot = {.partition = partition_of("k"), .request = &rival}});
+    trio_pass(HALF_DELAY_MS);
+    trio_check(!prepares(A, "k"), "A has given that epoch up");
+    trio_expect(A, "", "OK");
+}
+
+static bool is_voter(int node, const char *name)
+{
+    uint64_t member = trio_node(A)->ring->member[node].id;
+    return gr_strict_state_find(&voter_of(A, name)->row.state, member) != NULL;
+}
+
+// term-7.
+static void makes_only_holders_voters(void)
+{
+    trio_anew_with(1);
+    trio_expect(A, "SET k a NX", "OK");
+    trio_drop(GR_MSG_BEGIN, true);
+    trio_ring("B", "ABC");
+    trio_expect(A, "APPEND k b", "2");
+    trio_pass(UPKEEP_MS);
+    trio_check(is_voter(A, "k") && !is_voter(B, "k"), "B has no vote before it has the partition");
+    trio_drop(GR_MSG_BEGIN, false);
+    trio_mend();
+    trio_check(!is_voter(A, "k") && is_voter(B, "k"), "B has replaced A");
+    trio_expect(B, "APPEND k c", "3");
+}
+
+// execute-3.
+
+static void serves_before_any_owner_holds(void)
+{
+    trio_anew_with(1);
+    trio_expect(A, "MSET {t}a 1 {t}n 1", "OK");
+    trio_drop(GR_MSG_BEGIN, true);
+    trio_ring("B", "ABC");
+    trio_expect(C, "SET {t}a 2 NX", "nil");
+    trio_expect(B, "GETSET {t}a 3", "1");
+    static const char *const blocks[][3] = {{"GET {t}a", "APPEND {t}a 4", "[3 2]"},
+        {"GETDEL {t}none", "GET {t}a", "[nil 34]"}, {"SET {t}n 5", "SET {t}n 6 NX", "[OK nil]"}};
+    for (size_t i = 0; i < GR_COUNT(blocks); i++) {
+        trio_expect(B, "MULTI", "OK");
+        trio_expect(B, blocks[i][0], "QUEUED");
+        trio_expect(B, blocks[i][1], "QUEUED");
+        trio_expect(B, "EXEC", blocks[i][2]);
+    }
+    trio_expect(C, "INCR {t}n", "6");
+    trio_drop(GR_MSG_BEGIN, false);
+    trio_mend();
+    trio_everywhere("MGET {t}a {t}n", "[34 6]");
+}
+
+// restart-2.
+static void makes_no_first_state_from_corrupt_rows(void)
+{
+    trio_expect(A, "GETDEL k", "nil");
+    trio_drop(GR_MSG_BALLOT, true);
+    for (int node = A; node < TRIO; node++) {
+        trio_check(sim_disk_rot_voter(&trio.host[node].disk, partition_of("k"), 1), "it has a row");
+        trio_restart(node);
+    }
+    trio_drop(GR_MSG_BALLOT, false);
+    trio_mend();
+    trio_expect(A, "SET k a NX", "OK");
+    trio_check(voter_of(A, "k")->row.state.last > UINT32_MAX, "no number is used again");
+}
+
+int main(void)
+{
+    static const struct trio_story stories[] = {
+        {"a commit notices a lock that was taken again", notices_a_lock_that_was_taken_again, 2,
+            {0}},
+        {"a lock request tells its attempts apart", tells_its_attempts_apart, 2, {0}},
+        {"a block checks a lock that it deletes", checks_a_lock_that_it_deletes, 2, {0}},
+        {"a coordinator passes a command on when its disk fills",
+            passes_a_command_on_when_its_disk_fills, 2, {0}},
+        {"a coordinator yields despite a slow put", yields_despite_a_slow_put, 2, {0}},
+        {"a write reports its copies after N has grown", reports_its_copies_after_n_has_grown, 1,
+            {0}},
+        {"a candidate withdraws after promising a rival", withdraws_after_promising_a_rival, 2,
+            {0}},
+        {"only holders become voters", makes_only_holders_voters, 1, {0}},
+        {"a former owner serves before any owner holds", serves_before_any_owner_holds, 1, {0}},
+        {"corrupt rows give no first state", makes_no_first_state_from_corrupt_rows, 2, {0}},
+    };
+    return trio_tell(stories, GR_COUNT(stories));
+}
