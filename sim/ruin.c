@@ -168,7 +168,7 @@ void sim_ruin_end(struct sim *sim, const struct sim_action *action, struct sim_g
 void sim_ruin_found(struct sim *sim, int n, const struct gr_store_write *write)
 {
     struct sim_node *host = &sim->node[n];
-    if (!(host->ruined_rows >> write->partition & 1) && write->row_count > 0)
+    if (!((host->ruined_rows | sim->forgot_doubt) >> write->partition & 1) && write->row_count > 0)
         sim_oracle_fail(&sim->oracle, "node %d finds a loss, and nothing was lost", n);
     host->bad_at = GR_MAX(host->bad_at, sim->now);
     sim->lost_any = true; // the clock begins anew, and its first dots are a gap

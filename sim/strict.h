@@ -92,6 +92,7 @@ struct sim_strict_op {
     uint64_t proposed;
     uint64_t grouped; // solo-3: its place among the steps that wait for their group's write, or 0
     int64_t began_ns, ended_ns; // the latter is 0 while it is open
+    bool had_old_ring;          // its node, when it ended
     unsigned harmed;            // as in its partition, when it ended
 };
 

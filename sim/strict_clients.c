@@ -461,6 +461,7 @@ static void keep_reply(struct sim_strict_step *step, const struct gr_result *res
 static void end(struct sim *sim, struct sim_strict_op *op)
 {
     op->ended_ns = sim->now;
+    op->had_old_ring = sim->node[op->node].ring != sim->latest;
     op->harmed = sim->strict.partition[sim->strict.tag[op->tag].partition].harmed;
     sim->strict.open--;
     sim->lost_any |= op->outcome != GR_DONE && op->tag >= sim->strict.tags;

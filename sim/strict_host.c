@@ -212,8 +212,12 @@ static void tend_drain(struct sim *sim)
 
 bool sim_strict_admits(struct sim *sim, int n)
 {
-    bool is_starting = (sim_is_rolling(sim) || sim->strict.is_mild) && sim->node[n].life > 0 &&
-                       sim->now - sim->node[n].bad_at < START_MS * (int64_t)MS;
+    const struct sim_node *host = &sim->node[n];
+    int64_t since = sim->strict.is_mild ? host->started_at : host->bad_at;
+    // A real node serves only after its first links, which also tell it of the switchover (switch-2).
+    bool is_starting = ((sim_is_rolling(sim) || sim->strict.is_mild) && host->life > 0 &&
+                           sim->now - since < START_MS * (int64_t)MS) ||
+                       (sim->strict.is_conditional && host->config.spoken < GR_SPOKEN_TERMS);
     return sim_node_up(sim, n) && sim_clocks_know(sim, n) && !is_draining(sim, n) && !is_starting;
 }
 

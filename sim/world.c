@@ -317,6 +317,8 @@ void sim_crash(struct sim *sim, int n)
     sim_tell(sim, "node %d crashes", n);
     for (int p = 0; p < GR_PROBE_COUNT; p++)
         sim->report->probes.reached[p] += gr_node_probes(host->node)->reached[p];
+    for (uint32_t p = 0; p < sim->ring.partitions; p++)
+        sim->forgot_doubt |= (uint64_t)gr_node_is_doubtful(host->node, p) << p;
     struct gr_node_stats stats = gr_node_stats(host->node);
     sim->lost_any |= stats.calls > 0 || stats.given > 0; // dots that were drawn for nothing
     gr_node_free(host->node);
@@ -385,6 +387,7 @@ void sim_start(struct sim *sim, int n)
     host->node = gr_node_new(&host->config);
     host->tick_at = INT64_MAX;
     host->crash_after = -1;
+    host->started_at = sim->now;
     sim_tell(sim, "node %d starts", n);
     sim_clocks_start(sim, n);
     sim_disk_load(&host->disk, host->node);

@@ -198,7 +198,7 @@ struct sim_node {
     bool full;        // the disk refuses writes
     bool sync_failed; // the store refuses writes until the node has restarted
     int64_t down_ms;  // how long its next crash lasts
-    int64_t paused_until;
+    int64_t started_at, paused_until;
     int64_t slow_until, slow_ns;
     struct sim_impairment impairment;
     bool was_removed;
@@ -266,7 +266,8 @@ struct sim {
     struct sim_ring rings[SIM_RINGS_MAX];
     int ring_count, latest;
     struct sim_said said[SIM_NODES_MAX];
-    uint64_t moves;                           // counts news of who owns or holds what
+    uint64_t forgot_doubt; // partitions, a bit each: a node has stopped while doubtful (absence-1)
+    uint64_t moves;        // counts news of who owns or holds what
     uint64_t settled_at[64 * SIM_HOLD_WORDS]; // order of when each partition was settled last
     uint64_t held_at[64 * SIM_HOLD_WORDS];    // and of when its holders, or news of them, changed
     struct gr_random news;                    // its delays

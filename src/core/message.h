@@ -119,8 +119,7 @@ struct gr_command {
         stamp; // with `replica`: that of the sender. COMMIT: the grant's `term`, or 0 (locks-2)
     // Never sent. The node that received the request coordinates it without its replica (route-4).
     bool local;
-    bool counts;     // COMMIT: the draft has increments
-    bool must_agree; // RUN, LOCK: whatever the settings say (classes-1)
+    bool counts; // COMMIT: the draft has increments
     // RUN: the tickets of other increments that `request` includes (increments.c); borrowed.
     const uint64_t *combined;
     uint32_t combined_count;

@@ -73,6 +73,8 @@ static void on_request(struct gr_node *node, const struct gr_request *asked)
     if (node->config.pr > request.pr)
         request.pr = node->config.pr;
     gr_assert(request.r > 0 && request.w > 0); // or nobody would have to answer
+    if (request.op == GR_OP_UPDATE || request.transaction.number != 0)
+        request.must_agree = gr_class_agrees(node, &request);
     if (request.transaction.number == 0) {
         gr_request_start(node, &request);
         return;

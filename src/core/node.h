@@ -424,6 +424,7 @@ uint32_t gr_node_under_replicated(const struct gr_node *node);
 const struct gr_sum *gr_node_tree(const struct gr_node *node, uint32_t partition);
 struct gr_sum gr_node_sum(const struct gr_node *node, uint32_t partition);
 bool gr_node_damaged(const struct gr_node *node, uint32_t partition);
+bool gr_node_is_doubtful(const struct gr_node *node, uint32_t partition); // absence-1
 // It holds all that the partition's owners are to hold; it has some of it, or is dropping it.
 bool gr_node_held(const struct gr_node *node, uint32_t partition);
 bool gr_node_has(const struct gr_node *node, uint32_t partition);

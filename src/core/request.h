@@ -165,16 +165,17 @@ struct gr_request {
                        // r and w may be GR_QUORUM_LOCAL or GR_QUORUM_EACH
     struct gr_span timeout; // 0 = the default
     struct gr_transaction_tag transaction;
-    bool inherited;     // the quorums are those of the key's bucket (transaction-5)
-    bool ordered;       // COMMIT: one key after the other, in the order of their last change
-    bool paced;         // the transaction's commit yields to other clients (commit-7)
-    bool for_context;   // GET: the result needs a context, so no working copy or batch can answer
-    bool describes;     // GET outside a transaction: only `value` of the result is needed (get-11)
-    bool last;          // UPDATE: the source of a move; the transaction writes this key last
-    bool essential;     // UPDATE: it continues a command, so its refusal fails the transaction
-    bool is_rewritten;  // DELETE: a later command of its block writes the key again (degraded-7)
-    bool lists_expired; // SCAN, inside the core only (strict_flush-1)
-    bool is_dumped;     // GET: it is for a backup (strict_request-5)
+    bool inherited;      // the quorums are those of the key's bucket (transaction-5)
+    bool ordered;        // COMMIT: one key after the other, in the order of their last change
+    bool paced;          // the transaction's commit yields to other clients (commit-7)
+    bool for_context;    // GET: the result needs a context, so no working copy or batch can answer
+    bool describes;      // GET outside a transaction: only `value` of the result is needed (get-11)
+    bool last;           // UPDATE: the source of a move; the transaction writes this key last
+    bool essential;      // UPDATE: it continues a command, so its refusal fails the transaction
+    bool is_rewritten;   // DELETE: a later command of its block writes the key again (degraded-7)
+    bool lists_expired;  // SCAN, inside the core only (strict_flush-1)
+    bool is_dumped;      // GET: it is for a backup (strict_request-5)
+    bool must_agree : 1; // inside the core only: whatever the settings say later (classes-1)
     bool holds : 1, releases : 1; // MOVES: begins or ends a hold (moves-5)
     uint8_t freshness;            // GET outside a transaction: enum gr_freshness
 

@@ -116,6 +116,11 @@ bool gr_node_has(const struct gr_node *node, uint32_t partition)
     return node->partition[partition].dropping || gr_holder_has(node, partition);
 }
 
+bool gr_node_is_doubtful(const struct gr_node *node, uint32_t partition)
+{
+    return node->partition[partition].doubtful;
+}
+
 bool gr_node_damaged(const struct gr_node *node, uint32_t partition)
 {
     gr_assert(partition < node->ring->partitions);

@@ -1,4 +1,5 @@
 // Tests terms whose messages, disks or ring change at a bad moment. Node A coordinates at first.
+#include "core/replica/replica.h"
 #include "core/strict/term.h"
 #include "test/trio_inside.h"
 
@@ -173,6 +174,22 @@ static void yields_despite_a_slow_put(void)
     trio_expect(A, "", "-INCOMPLETE");
 }
 
+// delivery-2.
+static void yields_despite_its_slow_replica(void)
+{
+    trio_expect(A, "GETDEL k", "nil");
+    delay_to_a(GR_MSG_VOTE);
+    trio_begin(A, "SET k a NX");
+    trio_pass(HALF_DELAY_MS);
+    int64_t timeout_ms = trio_config(A)->write_timeout.ns / 1'000'000;
+    gr_cache_clear(mutable_node(A));
+    trio_slow(A, (struct trio_slowness){.read_ms = 2 * timeout_ms});
+    gr_term_step_down(mutable_node(A), voter_of(A, "k")->term);
+    trio_pass(timeout_ms / 2 + TRIO_DELAY_MS);
+    trio_check(voter_of(A, "k")->term == NULL, "the term has ended");
+    trio_expect(A, "", "OK");
+}
+
 static int reported_copies;
 
 static bool note_copies(
@@ -196,6 +213,35 @@ static void reports_its_copies_after_n_has_grown(void)
     trio_ring("ABC", "ABC");
     trio_expect(B, "", "OK");
     trio_check(reported_copies == 1, "only A has the write");
+}
+
+// classes-1. The command has the quorums of one replica.
+static void agrees_after_n_has_grown(void)
+{
+    trio_anew_with(1);
+    trio_expect(A, "SET {t}a 1 NX", "OK");
+    lock_requests = 0;
+    trio_watch(delay_results);
+    trio_expect(B, "MULTI", "OK");
+    trio_expect(B, "GET {t}a", "QUEUED");
+    trio_expect(B, "SET {t}b 1", "QUEUED");
+    trio_begin(B, "EXEC");
+    trio_pass(1);
+    trio_ring("ABC", "ABC");
+    for (int node = A; node < TRIO; node++) {
+        const struct gr_node_config *config = trio_config(node);
+        trio_event(node, (struct gr_event){.type = GR_EVENT_AGREED,
+                             .r = 2,
+                             .w = 2,
+                             .durability = config->durability,
+                             .value_max = config->value_max,
+                             .siblings_max = config->siblings_max,
+                             .number = config->background.bandwidth});
+    }
+    trio_expect(B, "", "[1 OK]");
+    struct gr_record written = trio_stored(A, "{t}b");
+    trio_check(written.count == 1 && gr_actor_is_strict(written.sibling->dot.actor),
+        "the write is agreed");
 }
 
 // ---- elections and voters ----------------------------------------------------------------------
@@ -274,6 +320,24 @@ static void serves_before_any_owner_holds(void)
     trio_everywhere("MGET {t}a {t}n", "[34 6]");
 }
 
+// restart-2. B is a voter, although it reports no replica.
+static void waits_for_a_voter_outside_the_ring(void)
+{
+    trio_anew_with(2);
+    trio_expect(A, "SET k a NX", "OK");
+    trio_drop(GR_MSG_BALLOT, true);
+    trio_ring("AC", "ABC");
+    trio_mend();
+    trio_cut(B);
+    trio.later_ring[0].member[B].out = true;
+    for (int node = A; node <= C; node += C - A)
+        *mutable_node(node)->holding[B].bits = 0;
+    trio_check(gr_restart_has_left(trio_node(A), B, partition_of("k")), "B seems to have left");
+    trio_drop(GR_MSG_BALLOT, false);
+    trio_expect(A, "APPEND k b", "-TRYAGAIN");
+    trio_check(voter_of(A, "k")->row.state.last == 1, "the partition has not restarted");
+}
+
 // restart-2.
 static void makes_no_first_state_from_corrupt_rows(void)
 {
@@ -299,12 +363,16 @@ int main(void)
         {"a coordinator passes a command on when its disk fills",
             passes_a_command_on_when_its_disk_fills, 2, {0}},
         {"a coordinator yields despite a slow put", yields_despite_a_slow_put, 2, {0}},
+        {"a coordinator yields despite its slow replica", yields_despite_its_slow_replica, 2, {0}},
         {"a write reports its copies after N has grown", reports_its_copies_after_n_has_grown, 1,
             {0}},
+        {"a block is agreed after N has grown", agrees_after_n_has_grown, 1, {0}},
         {"a candidate withdraws after promising a rival", withdraws_after_promising_a_rival, 2,
             {0}},
         {"only holders become voters", makes_only_holders_voters, 1, {0}},
         {"a former owner serves before any owner holds", serves_before_any_owner_holds, 1, {0}},
+        {"a restart waits for a voter outside the ring", waits_for_a_voter_outside_the_ring, 2,
+            {0}},
         {"corrupt rows give no first state", makes_no_first_state_from_corrupt_rows, 2, {0}},
     };
     return trio_tell(stories, GR_COUNT(stories));

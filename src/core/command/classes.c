@@ -2,7 +2,8 @@
 //
 //   classes-1  Additions, increments, restores and the commands of degraded-1 are merged. All other commands are
 //       conditional. Nothing is agreed with a quorum below a majority, under `w local`, or with
-//       `conditional = available`, except on strict keys and for idempotency tokens.
+//       `conditional = available`, except on strict keys and for idempotency tokens. A request that was agreed
+//       when it arrived stays so, even if N rises.
 //   classes-2  A string that was written on a condition is a guard, such as a lock. Extending its TTL is
 //       conditional, because the majority may otherwise grant it again.
 //   classes-3  A transaction is conditional if it writes after a read, or has a conditional step. A trim or a TTL
@@ -19,9 +20,11 @@ static bool is_majority(uint8_t quorum, uint8_t n)
 }
 
 // classes-1.
-static bool settings_agree(const struct gr_node *node, const struct gr_request *request)
+bool gr_class_agrees(const struct gr_node *node, const struct gr_request *request)
 {
     uint8_t n = node->ring->n;
+    if (request->must_agree)
+        return true;
     return !node->config.is_available && node->config.w != GR_QUORUM_LOCAL &&
            is_majority(GR_MAX(request->r, request->pr), n) && is_majority(request->w, n);
 }
@@ -33,14 +36,13 @@ enum gr_command_mode gr_mode_of(const struct gr_node *node, const struct gr_comm
         return GR_MODE_STRICT;
     if (!gr_node_uses_terms(node))
         return GR_MODE_CLAIM;
-    bool agrees = command->must_agree || settings_agree(node, &command->request);
-    return agrees ? GR_MODE_AGREED : GR_MODE_ORDERED;
+    return gr_class_agrees(node, &command->request) ? GR_MODE_AGREED : GR_MODE_ORDERED;
 }
 
 bool gr_mode_wants_majority(
     const struct gr_node *node, enum gr_command_mode mode, const struct gr_request *request)
 {
-    return mode >= GR_MODE_AGREED || (mode == GR_MODE_FALLBACK && settings_agree(node, request));
+    return mode >= GR_MODE_AGREED || (mode == GR_MODE_FALLBACK && gr_class_agrees(node, request));
 }
 
 // classes-1.

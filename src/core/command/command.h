@@ -237,6 +237,8 @@ bool gr_mode_wants_majority(
     const struct gr_node *node, enum gr_command_mode mode, const struct gr_request *request);
 // classes-1.
 bool gr_class_is_conditional(const struct gr_request *request);
+// classes-1. With those quorums and the present settings, a majority agrees on conditional commands.
+bool gr_class_agrees(const struct gr_node *node, const struct gr_request *request);
 // classes-2. The key is a guard; the decision extends the TTL of one.
 bool gr_class_guards(const struct gr_record *seen);
 bool gr_class_extends_guard(const struct gr_decision *decision);

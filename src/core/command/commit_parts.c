@@ -25,8 +25,9 @@ void gr_parts_on_grant(struct gr_node *node, struct gr_transaction *tx, struct g
     bool is_first = !key->locked, is_strict = grant->mode == GR_MODE_STRICT;
     key->mode = grant->mode;
     key->term = is_first ? grant->term : key->term; // locks-2
-    key->wants_majority = gr_mode_wants_majority(
-        node, grant->mode, &(struct gr_request){.r = key->r, .pr = key->pr, .w = key->w});
+    key->wants_majority = gr_mode_wants_majority(node, grant->mode,
+        &(struct gr_request){
+            .r = key->r, .pr = key->pr, .w = key->w, .must_agree = key->must_agree});
     key->has_majority = grant->has_majority && (is_first || key->has_majority);
     key->anyhow &= !is_strict;
     if (grant->keeps_value)

@@ -28,6 +28,7 @@ struct declared {
     struct gr_key key;
     struct gr_scope scope;
     bool is_unnamed; // group_keys-3: a unit has declared no elements
+    bool must_agree;
     uint8_t r, pr, w, pw, dw;
 };
 
@@ -47,6 +48,7 @@ static void add(const struct gr_node *node, struct gr_tx_group *group,
     if (known == NULL) {
         known = gr_arena_array(arena, struct declared, 1);
         *known = (struct declared){.key = gr_key_copy(arena, key),
+            .must_agree = first->must_agree,
             .r = first->r,
             .pr = first->pr,
             .w = first->w,
@@ -102,6 +104,7 @@ static void load(struct gr_node *node, struct gr_tx_group *group, const struct d
             .key = key->key,
             .scope = scope,
             .transaction = group->tag,
+            .must_agree = key->must_agree,
             .r = key->r,
             .pr = key->pr,
             .w = key->w,

@@ -133,9 +133,9 @@ static void ask_coordinators(struct gr_node *node, struct flush *flush)
                 .key = gr_key_in_slot(
                     &node->scratch, gr_bytes_text(GR_BUCKET_FIRST), gr_bytes_text("flush"), slot),
                 .r = node->ring->n / 2 + 1,
-                .w = node->ring->n / 2 + 1},
-            .peeks = true,
-            .must_agree = true};
+                .w = node->ring->n / 2 + 1,
+                .must_agree = true},
+            .peeks = true};
         struct gr_asker asker = {
             .kind = GR_ASKER_HERE, .told = on_settled, .call = flush->call.id, .ticket = partition};
         flush->pending++;

@@ -114,6 +114,7 @@ struct gr_used_key {
     enum gr_command_mode mode;
     uint64_t term;                   // as in the grant
     uint32_t kept_bytes;             // likewise
+    bool must_agree;                 // as in its first request
     bool wants_majority;             // A conditional step needs one.
     bool has_majority;               // All its loads had one.
     struct gr_wall granted, expires; // commit_parts-5: at the former, it had not expired yet

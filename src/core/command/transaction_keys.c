@@ -49,7 +49,8 @@ struct gr_used_key *gr_transaction_add_key(
         .pr = first->pr,
         .w = first->w,
         .pw = first->pw,
-        .dw = first->dw};
+        .dw = first->dw,
+        .must_agree = first->must_agree || tx->tag.is_agreed};
     memcpy(used->bytes, key->key.data, key->key.size);
     memcpy(used->bytes + key->key.size, key->bucket.data, key->bucket.size);
     used->key.key.data = used->bytes;
@@ -101,12 +102,12 @@ struct gr_command gr_transaction_command(
             .pr = key->pr,
             .w = key->w,
             .pw = key->pw,
-            .dw = key->dw},
+            .dw = key->dw,
+            .must_agree = key->must_agree},
         .transaction = tx->call.id,
         .age = tx->tag.age,
         .mode = key->mode,
         .stamp = kind == GR_COMMAND_COMMIT ? key->term : 0,
-        .must_agree = tx->tag.is_agreed,
         .local = key->locked && key->local,
         .refusal = key->locked ? key->refusal : GR_OK};
 }

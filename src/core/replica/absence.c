@@ -16,7 +16,8 @@
 //       test is valid only if no data was lost earlier. A replica that has lost records relearns
 //       writes without learning what they replaced, and so does every replica that gets those
 //       writes from it. From then on the partition is `doubtful`, and an absence is trusted solely
-//       because the claimant's leaf checksum matches. The same applies when the two replicas have
+//       because the claimant's leaf checksum matches. A restart forgets that mark, because a record may
+//       have been lost meanwhile. A peer can then report corruption needlessly. The same applies when the two replicas have
 //       different pruning horizons (horizon.c), because the later horizon may cover the write that
 //       removed the value.
 //   absence-2  A partition clock never learns the dot of a sibling that arrived without its value

@@ -3,7 +3,8 @@
 //   delivery-1  A write reaches no replica before it is chosen. One that `follows` also waits until all
 //       earlier ones are settled.
 //   delivery-2  It is settled when a majority of the replicas has synced it, this node has tried to apply it, and
-//       all earlier writes are settled. Until then it is sent again, after a delay that doubles. No hint is stored for it.
+//       all earlier writes are settled. A term that takes no more commands does not wait for its own replica.
+//       Until then it is sent again, after a delay that doubles. No hint is stored for it.
 //   delivery-3  Commands of its key wait until this node's replica has it.
 //   delivery-4  A replica below its disk reserve is sent new data only if the majority needs it.
 //
@@ -226,7 +227,7 @@ static void send(struct gr_node *node, struct gr_term *term, struct delivery *de
 
 static bool is_done(const struct gr_node *node, const struct delivery *delivery)
 {
-    return delivery->own == OWN_ENDED &&
+    return (delivery->own == OWN_ENDED || gr_term_is_over(node, delivery->term)) &&
            (has_majority(delivery) || !GR_RULE(node, STRICT_SETTLED_EARLY));
 }
 

@@ -350,12 +350,29 @@ static bool has_promised(const struct gr_node *node, const struct gr_term *term,
     return term->elector[member].has_promised && term->elector[member].vote.row == voter->row;
 }
 
+// restart-2. A voter of the state still has its row, so the state is probably the latest one.
+static bool has_surviving_voter(const struct gr_node *node, struct gr_term *term)
+{
+    for (uint16_t m = 0; m < term->elector_count; m++) {
+        const struct gr_voter_id *voter =
+            gr_strict_state_find(&term->state, node->ring->member[m].id);
+        if (voter != NULL && has_promised(node, term, m, voter))
+            return true;
+    }
+    return false;
+}
+
 static bool have_all_promised(const struct gr_node *node, struct gr_term *term)
 {
-    for (uint16_t m = 0; m < node->ring->member_count; m++)
-        if (!gr_restart_has_left(node, m, term->partition) &&
+    bool awaits_voters = has_surviving_voter(node, term);
+    for (uint16_t m = 0; m < node->ring->member_count; m++) {
+        const struct gr_member *member = &node->ring->member[m];
+        bool is_voter = awaits_voters && !member->gone &&
+                        gr_strict_state_find(&term->state, member->id) != NULL;
+        if ((is_voter || !gr_restart_has_left(node, m, term->partition)) &&
             !gr_elector_of(node, term, m)->has_promised)
             return false;
+    }
     return true;
 }
 

@@ -5,7 +5,7 @@
 //   restart-2  A first state is created only if every member has promised, and none has a state or knows an
 //       agreed dot. No pattern may ever have been strict, no store salvaged and no row corrupt. Numbers would otherwise be used
 //       twice. All members get that state, so that they remember it if the owners lose their disks.
-//       A member that is decommissioned and stopped does not count.
+//       A member that is decommissioned and stopped does not count, unless a surviving voter still names it as one.
 //   restart-3  A refusing partition restarts by itself if no pattern is strict, or if every store is in memory.
 //       Otherwise the operator must accept the loss.
 //       All replicas must first have the same writes.

@@ -453,7 +453,7 @@ static enum gr_err lead(struct gr_node *node, struct gr_term *term)
         gr_strict_wake_at(node, &term->timer, term->resend_at.ns);
     if (term->writes.count > 0 && is_stuck(node, term))
         return GR_ERR_STRICT_QUORUM;
-    bool is_over = term->yields && gr_instant_reached(node->now, term->yields_until);
+    bool is_over = gr_term_is_over(node, term);
     while (is_over && term->holders.first != NULL) // execute_reply-3: their puts have met a failure
         gr_strict_wait_end(node, &term->holders, GR_ERR_STRICT_QUORUM);
     bool is_idle = term->round == 0 && term->writes.count + term->holders.count == 0;
@@ -502,8 +502,7 @@ struct gr_term *gr_term_serving(
         return NULL;
     }
     end_upkeep(node, term); // It stays for the commands.
-    bool admits =
-        !term->yields || (has_locks && !gr_instant_reached(node->now, term->yields_until));
+    bool admits = !term->yields || (has_locks && !gr_term_is_over(node, term));
     return admits ? term : NULL;
 }
 

@@ -104,6 +104,12 @@ static inline void gr_term_wake(struct gr_node *node, struct gr_term *term, int6
     gr_strict_wake_at(node, &term->timer, node->now.ns + gr_span_ms(in_ms).ns);
 }
 
+// term-6. It yields, and takes no commands even from transactions that have locks.
+static inline bool gr_term_is_over(const struct gr_node *node, const struct gr_term *term)
+{
+    return term->yields && gr_instant_reached(node->now, term->yields_until);
+}
+
 static inline void gr_upkeep_wake(struct gr_node *node, int64_t in_ms)
 {
     gr_strict_wake_at(node, &node->strict->timer, node->now.ns + gr_span_ms(in_ms).ns);
