@@ -60,6 +60,14 @@ const struct gr_named *sim_agreed_named(struct sim *sim, const struct gr_named *
     return NULL;
 }
 
+// restart-4. The clocks then cover the lost writes, without what those have replaced.
+void sim_agreed_restarting(struct sim *sim, uint32_t partition)
+{
+    for (int key = 0; key < sim->clients.keys; key++)
+        if (sim_key_partition(sim, key) == partition)
+            sim->oracle.damaged_at[key] = sim_order(sim);
+}
+
 static bool has_state(struct sim *sim, int node, uint32_t partition)
 {
     struct gr_arena arena = {0};

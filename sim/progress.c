@@ -420,7 +420,7 @@ static bool is_behind_failing_command(const struct sim *sim, const struct sim_op
         other++)
         behind |=
             has_overdue_request(sim, other, op) || runs_at_coordinator(sim, &other->request, op);
-    return behind && is_command(op);
+    return behind && (is_command(op) || op->coordinator != 0);
 }
 
 static void check_waiter(const struct sim *sim, const struct sim_op *ended, struct sim_op *op)

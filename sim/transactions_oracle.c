@@ -204,12 +204,23 @@ static int write_quorum(const struct sim *sim, int node)
     return sim->scenario == SIM_SCENARIO_SITES ? sim->ring.n / sim->plan.sites / 2 + 1 : 1;
 }
 
+// A block that counts the keys asks the other site while it has its locks.
+static bool was_behind_barrier(const struct sim_transactions *all, const struct sim_tx_op *op)
+{
+    for (const struct sim_tx_op *other = all->op; other < all->op + all->count; other++)
+        if (other->early && (other->keys & op->keys) != 0 &&
+            (other->ended == 0 || other->ended > op->began))
+            return true;
+    return false;
+}
+
 // transactions_oracle-12.
 static void check_latency(struct sim *sim, const struct sim_tx_op *op)
 {
     bool increments =
         !op->block && op->step[0].op == GR_OP_UPDATE && op->step[0].verb == GR_VERB_ADD;
-    if (increments && sim->now - op->began_ns >= 2000 * (int64_t)sim->plan.wide_us)
+    if (increments && sim->now - op->began_ns >= 2000 * (int64_t)sim->plan.wide_us &&
+        !was_behind_barrier(&sim->transactions, op))
         sim_oracle_fail(&sim->oracle, "the increment of operation %d waits for the other site",
             number_of(sim, op));
 }

@@ -55,6 +55,8 @@ static void on_write(struct sim *sim, int n, const struct gr_store_write *write)
     if (write->owed != NULL && write->row_count > 0) // damage-1
         sim_loss_begin(sim, SIM_EXCUSED_DISK, &loss);
     sim_typed_writing(sim, write);
+    if (write->voter != NULL && write->voter->state.is_restarting)
+        sim_agreed_restarting(sim, write->partition);
     if (sim->strict.on)
         sim_strict_writing(sim, n, write);
     if (write->residue != NULL)

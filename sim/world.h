@@ -463,6 +463,7 @@ void sim_audit_store(struct sim *sim, int node);
 const struct gr_named *sim_agreed_named(struct sim *sim, const struct gr_named *write, int *node);
 // False: that fault would destroy the last trace of a partition's agreement. That is a new cluster, with new numbers.
 bool sim_agreed_may_lose_disk(struct sim *sim, int node, enum sim_fault fault);
+void sim_agreed_restarting(struct sim *sim, uint32_t partition);
 
 // audit.c
 void sim_audit_reply(struct sim *sim, int node, const struct gr_result *result);

@@ -4,7 +4,7 @@
 //       replaced. It includes none that was replaced or rejected.
 //   writers_oracle-2  An indeterminate write can appear at any later time, and can survive a later delete.
 //       It must not remove or hide a later acknowledged value, unless its reply was lost or the clocks
-//       differ by half of failover_timeout.
+//       differ by half of failover_timeout. It also hides a hash that was written without an owner.
 //   writers_oracle-3  writers_excuses.c has the other excuses. Each concerns one earlier write, and all others are
 //       still checked. A key is not used after an excused write.
 //       Its final state is excused only by such a write, or if a fault has destroyed all copies of one.
@@ -60,8 +60,11 @@ static bool may_overtake(
     const struct sim *sim, const struct sim_writer_op *late, const struct sim_writer_op *write)
 {
     int64_t behind_ms = late->ended_ms - write->began_ms;
-    return late->lost_reply || (late->outcome == GR_INDETERMINATE &&
-                                   2 * behind_ms * MS >= sim->node[0].config.failover_timeout.ns);
+    bool loses_type = write->verb == SIM_WRITER_HSET && write->read_owners == 0 && // value-1
+                      sim_writer_has_value(late) && !is_for_hash(late);
+    return late->lost_reply ||
+           (late->outcome == GR_INDETERMINATE &&
+               (loses_type || 2 * behind_ms * MS >= sim->node[0].config.failover_timeout.ns));
 }
 
 // The operations that the key must and may include, a bit each.

@@ -161,6 +161,19 @@ static void passes_a_command_on_when_its_disk_fills(void)
     trio_expect(A, "", "OK");
 }
 
+// execute_reply-2.
+static void commits_when_the_voters_have_space_again(void)
+{
+    for (int node = B; node <= C; node++)
+        trio_low_space(node, true);
+    trio_expect(A, "SET {t}a 1 NX", "-OOM");
+    trio_expect(A, "MSETNX {t}a 1 {t}b 1", "-OOM");
+    trio_pass(UPKEEP_MS);
+    trio_low_space(C, false);
+    trio_slow(C, (struct trio_slowness){.distance_ms = 1}); // B's vote ends each round.
+    trio_expect(A, "MSETNX {t}a 1 {t}b 1", "1");
+}
+
 // term-6.
 static void yields_despite_a_slow_put(void)
 {
@@ -169,7 +182,9 @@ static void yields_despite_a_slow_put(void)
     trio_begin(A, "INCR k");
     trio_pass(1);
     gr_term_step_down(mutable_node(A), voter_of(A, "k")->term);
-    trio_pass(trio_config(A)->write_timeout.ns / 2'000'000 + TRIO_DELAY_MS);
+    const struct gr_node_config *config = trio_config(A);
+    trio_pass(
+        (config->write_timeout.ns / 2 + config->failover_timeout.ns) / 1'000'000 + TRIO_DELAY_MS);
     trio_check(voter_of(A, "k")->term == NULL, "the term has ended");
     trio_expect(A, "", "-INCOMPLETE");
 }
@@ -297,7 +312,6 @@ static void makes_only_holders_voters(void)
 }
 
 // execute-3.
-
 static void serves_before_any_owner_holds(void)
 {
     trio_anew_with(1);
@@ -338,6 +352,20 @@ static void waits_for_a_voter_outside_the_ring(void)
     trio_check(voter_of(A, "k")->row.state.last == 1, "the partition has not restarted");
 }
 
+// restart-3.
+static void expects_no_writes_at_a_former_owner(void)
+{
+    trio_anew_with(2);
+    uint32_t partition = partition_of("k");
+    struct gr_damage damage = {0};
+    for (int node = B; node <= C; node++) {
+        mutable_node(node)->partition[partition].damage = &damage;
+        bool is_lacking = gr_voter_summarize(mutable_node(node), partition).is_lacking;
+        mutable_node(node)->partition[partition].damage = NULL;
+        trio_check(is_lacking == (node == B), "only the repair of an owner delays a restart");
+    }
+}
+
 // restart-2.
 static void makes_no_first_state_from_corrupt_rows(void)
 {
@@ -362,6 +390,8 @@ int main(void)
         {"a block checks a lock that it deletes", checks_a_lock_that_it_deletes, 2, {0}},
         {"a coordinator passes a command on when its disk fills",
             passes_a_command_on_when_its_disk_fills, 2, {0}},
+        {"a commit succeeds when the voters have space again",
+            commits_when_the_voters_have_space_again, 2, {0}},
         {"a coordinator yields despite a slow put", yields_despite_a_slow_put, 2, {0}},
         {"a coordinator yields despite its slow replica", yields_despite_its_slow_replica, 2, {0}},
         {"a write reports its copies after N has grown", reports_its_copies_after_n_has_grown, 1,
@@ -373,6 +403,7 @@ int main(void)
         {"a former owner serves before any owner holds", serves_before_any_owner_holds, 1, {0}},
         {"a restart waits for a voter outside the ring", waits_for_a_voter_outside_the_ring, 2,
             {0}},
+        {"a former owner expects no writes", expects_no_writes_at_a_former_owner, 2, {0}},
         {"corrupt rows give no first state", makes_no_first_state_from_corrupt_rows, 2, {0}},
     };
     return trio_tell(stories, GR_COUNT(stories));

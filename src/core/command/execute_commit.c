@@ -57,11 +57,27 @@ static enum gr_err check(
     return *ret_weight == 0 ? GR_OK : gr_task_may_propose(node, term, *ret_weight, adds);
 }
 
+// execute_reply-2. The voters may have freed space since their last votes.
+static void refuse_after_round(
+    struct gr_node *node, struct gr_commit_parts *parts, struct gr_term *term)
+{
+    struct gr_list all = take_parts(node, parts);
+    for (struct gr_task *part; (part = part_of(gr_list_take(&all))) != NULL;) {
+        part->result = (struct gr_result){
+            .outcome = GR_REJECTED, .err = GR_ERR_NO_SPACE, .disk_full = true, .now = node->wall};
+        gr_task_confirm(node, part, term, false);
+    }
+}
+
 static void commit(struct gr_node *node, struct gr_commit_parts *parts)
 {
     struct gr_term *term = gr_task_term(node, parts->first);
     size_t weight;
     enum gr_err err = check(node, &parts->all, term, &weight);
+    if (err == GR_ERR_NO_SPACE && !node->low_space) {
+        refuse_after_round(node, parts, term);
+        return;
+    }
     if (err != GR_OK) {
         gr_task_refuse_parts(node, parts->first, err);
         return;

@@ -254,8 +254,8 @@ static void on_confirmed(struct gr_node *node, struct gr_strict_wait *wait, enum
     struct gr_result *result = &task->result;
     struct gr_term *term =
         result->disk_full && result->err != GR_OK ? gr_task_term(node, task) : NULL;
-    if (term != NULL && !node->low_space && !gr_term_lacks_space(node, term))
-        err = GR_ERR_NOT_COORDINATOR; // The round has shown free space, so it is sent again.
+    if (term != NULL && !node->low_space && gr_term_may_have_space(node, term))
+        err = GR_ERR_NOT_COORDINATOR; // It is sent again.
     if (err != GR_OK) {
         on_failed(node, task, err);
         return;

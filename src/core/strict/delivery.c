@@ -5,7 +5,7 @@
 //   delivery-2  It is settled when a majority of the replicas has synced it, this node has tried to apply it, and
 //       all earlier writes are settled. A term that takes no more commands does not wait for its own replica.
 //       Until then it is sent again, after a delay that doubles. No hint is stored for it.
-//   delivery-3  Commands of its key wait until this node's replica has it.
+//   delivery-3  Commands of its key wait until this node's replica has it, or the term takes no more commands.
 //   delivery-4  A replica below its disk reserve is sent new data only if the majority needs it.
 //
 //   added -> chosen -> settled -> late, until all replicas have acknowledged

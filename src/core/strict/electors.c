@@ -56,6 +56,7 @@ void gr_electors_on_vote(struct gr_node *node, uint16_t peer, const struct gr_me
     const struct gr_vote_reply *vote = message->vote.reply;
     enum gr_err status = message->status;
     elector->vote.is_low = vote->is_low; // Most rounds end before their last vote.
+    elector->voted = node->now;
     if (message->id == 0 || (message->id != term->question && message->id != term->round))
         return;
     if (peer != node->config.self)
@@ -135,4 +136,18 @@ static bool has_space(const struct gr_node *node, const struct gr_term *term, ui
 bool gr_term_lacks_space(const struct gr_node *node, struct gr_term *term)
 {
     return !gr_electors_have_majority(node, term, &term->state, has_space);
+}
+
+static bool may_have_space(const struct gr_node *node, const struct gr_term *term, uint16_t member,
+    const struct gr_voter_id *voter)
+{
+    bool is_outdated =
+        node->now.ns - term->elector[member].voted.ns > node->config.failover_timeout.ns;
+    return has_space(node, term, member, voter) ||
+           (member != node->config.self && is_outdated && gr_health_is_awaited(node, member));
+}
+
+bool gr_term_may_have_space(const struct gr_node *node, struct gr_term *term)
+{
+    return gr_electors_have_majority(node, term, &term->state, may_have_space);
 }

@@ -72,6 +72,8 @@ uint64_t gr_term_settled(const struct gr_term *term);
 struct gr_dot gr_term_chosen(const struct gr_term *term);
 // A majority of the voters is below the disk reserve.
 bool gr_term_lacks_space(const struct gr_node *node, struct gr_term *term);
+// After a round. A majority has space, or may show that in votes that are still on their way.
+bool gr_term_may_have_space(const struct gr_node *node, struct gr_term *term);
 // Writes of that gr_strict_weight may share a commit. If they change only one key, `value_bytes` are in its values.
 bool gr_strict_fits(const struct gr_node *node, size_t weight, size_t value_bytes);
 // Writes of that gr_strict_weight may be added in this step.

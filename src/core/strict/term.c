@@ -14,7 +14,7 @@
 //   term-5  A settled write leaves the state with the next proposal, or after TRIM_MS.
 //   term-6  The coordinator yields if it cannot serve, or to a bid once its term is old enough. A mere preference
 //       does not count while it has locks. It takes no new commands, and ends the term when those that have begun and their locks have ended.
-//       It waits for locks and puts at most for half of write_timeout.
+//       It waits for locks at most for half of write_timeout, and for puts failover_timeout longer.
 //   term-7  The voters follow the ring in two proposals: old and new together, then the new alone. The ids come
 //       from the promises of all new owners under that ring, because a node can leave and return with a new row. The
 //       owners must hold the partition, so a member without a replica is no voter (restart-2). The voters never follow an older ring. A former voter is sent the final state only after it is chosen.
@@ -454,7 +454,9 @@ static enum gr_err lead(struct gr_node *node, struct gr_term *term)
     if (term->writes.count > 0 && is_stuck(node, term))
         return GR_ERR_STRICT_QUORUM;
     bool is_over = gr_term_is_over(node, term);
-    while (is_over && term->holders.first != NULL) // execute_reply-3: their puts have met a failure
+    bool are_puts_late =
+        is_over && node->now.ns - term->yields_until.ns >= node->config.failover_timeout.ns;
+    while (are_puts_late && term->holders.first != NULL) // execute_reply-3
         gr_strict_wait_end(node, &term->holders, GR_ERR_STRICT_QUORUM);
     bool is_idle = term->round == 0 && term->writes.count + term->holders.count == 0;
     if (is_idle && term->trimmed == term->state.last) {

@@ -41,9 +41,10 @@ struct gr_elector {
     bool is_asked, has_answered; // by the poll, and later by the request for promises
     bool is_busy;                // election-2
     bool has_promised;
-    bool has_refused; // It has promised a later epoch, or its store has failed.
-    bool is_told;     // term-7
-    uint64_t round;   // the id of the latest one that it has accepted
+    bool has_refused;        // It has promised a later epoch, or its store has failed.
+    bool is_told;            // term-7
+    uint64_t round;          // the id of the latest one that it has accepted
+    struct gr_instant voted; // last, in any round
     struct gr_vote_reply vote;
 };
 

@@ -87,7 +87,8 @@ static bool look_at(struct gr_node *node, uint32_t partition)
         return has_pending;
     }
     const struct gr_strict_state *state = &at->row.state;
-    bool only_follows = !is_stuck && !at->is_refusing && state->sequence > 0 &&
+    bool only_follows = !is_stuck && !at->is_refusing &&
+                        (state->sequence > 0 || !node->partition[partition].held) &&
                         !state->is_restarting && state->next.count == 0;
     if (only_follows && !gr_upkeep_owners_hold(node, partition)) { // term-7
         at->due.ns = 0;

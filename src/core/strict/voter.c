@@ -164,12 +164,20 @@ static uint64_t highest_named(const struct gr_partition *p)
     return highest;
 }
 
+// restart-3. The repair of a former owner can wait for another one, which stays until the restart has ended (upkeep-3).
+static bool expects_writes(const struct gr_node *node, uint32_t partition)
+{
+    const struct gr_damage *damage = node->partition[partition].damage;
+    return (damage != NULL && (damage->unsummed || gr_holder_owns(node, partition))) ||
+           gr_source_is_wanted(node, partition);
+}
+
 struct gr_replica_summary gr_voter_summarize(struct gr_node *node, uint32_t partition)
 {
     const struct gr_partition *p = &node->partition[partition];
     const struct gr_clock_row *row = gr_clock_row(&p->clock, GR_STRICT_ACTOR);
     struct gr_replica_summary summary = {.exists = gr_holder_has(node, partition),
-        .is_lacking = p->damage != NULL || gr_source_is_wanted(node, partition),
+        .is_lacking = expects_writes(node, partition),
         .highest = GR_MAX(highest_in(&p->clock), highest_named(p)),
         .digest = gr_clock_horizon(&p->clock) < gr_patterns_horizon(&node->patterns)};
     if (row == NULL)
