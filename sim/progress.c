@@ -430,7 +430,7 @@ static void check_waiter(const struct sim *sim, const struct sim_op *ended, stru
 }
 
 // progress-7. A command that has spent its whole timeout behind `ended` may get its refusal a moment later.
-static void note_waiters(struct sim *sim, const struct sim_op *ended)
+void sim_progress_note_waiters(struct sim *sim, const struct sim_op *ended)
 {
     for (int c = 0; c < sim->clients.count; c++)
         if (sim->clients.client[c].waits_for >= 0)
@@ -584,7 +584,7 @@ void sim_progress_end(struct sim *sim, const struct sim_op *op, const char *name
     const struct gr_result *result)
 {
     sim_progress_step(sim, op->node); // it may have refused work in this very step
-    note_waiters(sim, op);
+    sim_progress_note_waiters(sim, op);
     unsigned nodes = reachable(sim, op, op->node);
     if (result->degraded && result->err == GR_OK && is_wrongly_degraded(sim, op, result))
         sim_oracle_fail(&sim->oracle, "%s %d must not be degraded", name, number);

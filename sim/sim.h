@@ -341,6 +341,7 @@ void sim_progress_sent(struct sim *sim, int from, int to, const struct gr_messag
 void sim_progress_saw(
     struct sim *sim, const struct gr_request *request, const struct gr_result *read);
 void sim_progress_step(struct sim *sim, int node);
+void sim_progress_note_waiters(struct sim *sim, const struct sim_op *ended);
 void sim_progress_read(struct sim *sim, int node); // Its disk has answered a read.
 // The nodes that `node` could reach since then; those that it has regarded as reachable. A bit each.
 unsigned sim_reachable(const struct sim *sim, int node, int64_t since);

@@ -301,6 +301,12 @@ void sim_typed_result(struct sim *sim, int node, const struct gr_result *result)
     // An answer does not say which request it is for, so overlapping retries cannot be judged.
     op->in_flight--;
     gr_assert(op->open[node] > 0);
+    if (op->request.overlaps) {
+        struct sim_op ended = op->request;
+        ended.node = node;
+        ended.issued_ns = op->open_ns[node];
+        sim_progress_note_waiters(sim, &ended);
+    }
     op->open[node]--;
     op->open_ns[node] = op->latest_ns[node];
     bool is_too_old = op->has_old_token && !op->request.has_token; // after the switchover

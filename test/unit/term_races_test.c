@@ -230,6 +230,31 @@ static void reports_its_copies_after_n_has_grown(void)
     trio_check(reported_copies == 1, "only A has the write");
 }
 
+static void raise_quorums(int node)
+{
+    const struct gr_node_config *config = trio_config(node);
+    trio_event(node, (struct gr_event){.type = GR_EVENT_AGREED,
+                         .r = 2,
+                         .w = 2,
+                         .durability = config->durability,
+                         .value_max = config->value_max,
+                         .siblings_max = config->siblings_max,
+                         .number = config->background.bandwidth});
+}
+
+// sloppy_quorum-10.
+static void writes_before_new_owners_have_the_ring(void)
+{
+    trio_anew_with(1);
+    trio_ring("ABC", "A");
+    raise_quorums(A);
+    trio_begin(A, "SET k a");
+    trio_pass(HALF_DELAY_MS);
+    for (int node = B; node <= C; node++)
+        trio_event(node, (struct gr_event){.type = GR_EVENT_RING, .ring = &trio.later_ring[0]});
+    trio_expect(A, "", "OK");
+}
+
 // classes-1. The command has the quorums of one replica.
 static void agrees_after_n_has_grown(void)
 {
@@ -243,16 +268,8 @@ static void agrees_after_n_has_grown(void)
     trio_begin(B, "EXEC");
     trio_pass(1);
     trio_ring("ABC", "ABC");
-    for (int node = A; node < TRIO; node++) {
-        const struct gr_node_config *config = trio_config(node);
-        trio_event(node, (struct gr_event){.type = GR_EVENT_AGREED,
-                             .r = 2,
-                             .w = 2,
-                             .durability = config->durability,
-                             .value_max = config->value_max,
-                             .siblings_max = config->siblings_max,
-                             .number = config->background.bandwidth});
-    }
+    for (int node = A; node < TRIO; node++)
+        raise_quorums(node);
     trio_expect(B, "", "[1 OK]");
     struct gr_record written = trio_stored(A, "{t}b");
     trio_check(written.count == 1 && gr_actor_is_strict(written.sibling->dot.actor),
@@ -395,6 +412,8 @@ int main(void)
         {"a coordinator yields despite a slow put", yields_despite_a_slow_put, 2, {0}},
         {"a coordinator yields despite its slow replica", yields_despite_its_slow_replica, 2, {0}},
         {"a write reports its copies after N has grown", reports_its_copies_after_n_has_grown, 1,
+            {0}},
+        {"a write waits until new owners have the ring", writes_before_new_owners_have_the_ring, 1,
             {0}},
         {"a block is agreed after N has grown", agrees_after_n_has_grown, 1, {0}},
         {"a candidate withdraws after promising a rival", withdraws_after_promising_a_rival, 2,

@@ -33,6 +33,7 @@
 //       (holder-6). It is then asked again, to store a hint for the owner, and votes as a fallback node.
 //   sloppy_quorum-10  A peer whose storage engine has stalled counts as slow. While the client waits, it is sent
 //       the write again every STALL_MS until the timeout. A nearly full disk stalls for each compaction.
+//       So is a new owner that refuses a position without a holder, because it may not have the ring yet.
 //   sloppy_quorum-11  While the client waits, a node whose link comes up is sent the write if a seat can use it,
 //       unless it has synced the write. The other nodes may still fail, although W nodes are reachable all the time.
 //   sloppy_quorum-12  A backlogged voter (health-6) counts as slow at once. It is sent the write only if the client still
@@ -379,7 +380,10 @@ static void on_answer(
         asked->asked_at = node->now;
         return;
     }
-    asked->answered = !(first && status == GR_ERR_STALLED && awaits_stalled(node, put, asked));
+    bool lacks_ring = status == GR_ERR_NOT_OWNER && peer == put->list.member[position] &&
+                      !(put->list.held >> position & 1);
+    asked->answered =
+        !(first && (status == GR_ERR_STALLED || lacks_ring) && awaits_stalled(node, put, asked));
     put->disk_full |= status == GR_ERR_NO_SPACE;
     if (status == GR_OK) {
         note_stored(node, put, asked, durable);
