@@ -464,7 +464,8 @@ static bool lacks_agreement(
     // The error of an owner's store is reported in place of the missing majority (search-2).
     bool is_refusal = err == GR_ERR_STRICT_QUORUM || err == GR_ERR_READ_QUORUM ||
                       err == GR_ERR_STRICT_LOST || gr_err_info(err)->class == GR_CLASS_OURS;
-    if (!is_command(op) || (is_refusal ? !op->may_be_conditional : err != GR_ERR_STRICT_UNKNOWN))
+    bool is_unknown = err == GR_ERR_STRICT_UNKNOWN || err == GR_ERR_NO_TICKET;
+    if (!is_command(op) || (is_refusal ? !op->may_be_conditional : !is_unknown))
         return false;
     int64_t since = op->issued_ns - 3 * sim->node[op->node].config.failover_timeout.ns;
     unsigned voters =

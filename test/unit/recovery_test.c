@@ -512,7 +512,9 @@ static void transfer_large_partitions(int deletes)
         "all keys arrive");
     trio_check(trio_reached(C, GR_PROBE_EXCHANGE_COPIED) >= PARTITIONS, "the copies are kept");
     trio_check(stats(C).keys_offered < 8000, "no key is offered twice");
-    trio_check(stats(C).exchanges_failed == 0, "no exchange fails");
+    // B keeps each partition until the voters change, and can be too busy to compare it again.
+    trio_check(stats(C).exchanges_failed == trio_reached(C, GR_PROBE_EXCHANGE_REFUSED),
+        "no exchange fails after it has begun");
 }
 
 static void large_partitions_complete(void)
