@@ -494,6 +494,24 @@ static void bandwidth_is_limited(void)
     trio_check(ms > 40000 && ms < 60000, "3,200 KiB take about 50 s");
 }
 
+// The exchanges that C has begun for a partition that it did not hold, and that have not succeeded. B keeps its
+// replica until the voters change, and may be too busy for later comparisons.
+static uint64_t open_transfer[PARTITIONS];
+static int open_transfers;
+
+static bool note_transfer(int from, int to, const struct gr_message *message, size_t /*bytes*/)
+{
+    if (from == C && message->type == GR_MSG_BEGIN &&
+        !gr_node_held(trio_node(C), message->begin.partition)) {
+        open_transfer[message->begin.partition] = message->id;
+        open_transfers++;
+    }
+    bool succeeds = to == C && message->type == GR_MSG_JOINED && message->status == GR_OK;
+    for (int partition = 0; succeeds && partition < PARTITIONS; partition++)
+        open_transfers -= open_transfer[partition] == message->id;
+    return false;
+}
+
 // exchange-9. Neither the copies nor the keys of a partition fit.
 static void transfer_large_partitions(int deletes)
 {
@@ -501,6 +519,8 @@ static void transfer_large_partitions(int deletes)
     trio_skip_claims(A);
     trio_config(C)->index_page_rows = 512;
     trio_config(C)->exchange_bytes = 384 << 10;
+    open_transfers = 0;
+    trio_watch(note_transfer);
     begin_transfer(8000, 200);
     for (int i = 0; i < deletes; i++) {
         trio_check(trio_ask(A, "DEL k%d", i)[0] == '1', "a key is deleted");
@@ -512,9 +532,7 @@ static void transfer_large_partitions(int deletes)
         "all keys arrive");
     trio_check(trio_reached(C, GR_PROBE_EXCHANGE_COPIED) >= PARTITIONS, "the copies are kept");
     trio_check(stats(C).keys_offered < 8000, "no key is offered twice");
-    // B keeps each partition until the voters change, and can be too busy to compare it again.
-    trio_check(stats(C).exchanges_failed == trio_reached(C, GR_PROBE_EXCHANGE_REFUSED),
-        "no exchange fails after it has begun");
+    trio_check(open_transfers == 0, "no exchange of a transfer fails");
 }
 
 static void large_partitions_complete(void)
