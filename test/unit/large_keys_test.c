@@ -345,6 +345,17 @@ static void spares_a_revived_key(void)
     trio_everywhere("ZRANGE z 0 -1", "[late next]");
 }
 
+// change-6. The put has an empty context, so it covers no member and no share.
+static void puts_beside_an_expired_key(void)
+{
+    fill();
+    increment_at_c(1);
+    trio_expect(A, "PEXPIRE z 10", "1");
+    trio_pass(20);
+    trio_check(trio_ask(A, "GR.PUT z \"\" v")[0] != '-', "the put is accepted");
+    trio_everywhere("GET z", "v");
+}
+
 // working-7. With few changed names, and with many (working-5).
 static void counts_after_a_wrong_type(void)
 {
@@ -633,6 +644,7 @@ int main(void)
         {"several writes keep the locks", keeps_its_locks_beyond_one_write, 1, {0}},
         {"a repair during a block restarts the block", notices_a_repair, 1, {0}},
         {"a scan of an expired key keeps a member that revives it", spares_a_revived_key, 1, {0}},
+        {"a put replaces an expired key", puts_beside_an_expired_key, 1, {0}},
         {"a command of another type leaves the count exact", counts_after_a_wrong_type, 2, {0}},
         {"the size limit applies to the result of a block", limits_the_result, 2, {0}},
         {"a wide block over the size limit commits nothing", commits_nothing_before_an_excess, 2,

@@ -575,6 +575,20 @@ static void known_values_stay(void)
         stats(C).work_slices[GR_WORK_REBALANCE] < 100, "the large values are not sent again");
 }
 
+// The source notices that its rows differ from its Merkle tree, and repairs itself from the other owner.
+static void transfer_finds_a_lost_record(void)
+{
+    enum { KEYS = 40 };
+    trio_anew_with(2);
+    fill("{a}k", KEYS, 1, NULL);
+    trio_lose(A, "{a}k1");
+    trio_lose(B, "{a}k2");
+    trio_ring("ABC", "ABC");
+    trio_mend();
+    trio_check(trio_stored(C, "{a}k1").count == 1 && trio_stored(C, "{a}k2").count == 1,
+        "the new owner has the records that either source has lost");
+}
+
 // transfer-7. Each partition has two sources.
 static void begun_goes_first(void)
 {
@@ -673,6 +687,7 @@ int main(void)
         {"large partitions are transferred", large_partitions_complete, 2, {0}},
         {"deletes overtake the copies of large partitions", deletes_overtake_copies, 2, {0}},
         {"an update during the join keeps the copies", update_during_join, 2, {0}},
+        {"a transfer finds a lost record", transfer_finds_a_lost_record, 2, {0}},
         {"a transfer leaves out known values", known_values_stay, 2, {0}},
     };
     return trio_tell(stories, GR_COUNT(stories));

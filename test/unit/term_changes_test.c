@@ -131,6 +131,24 @@ static void restarts_after_a_lost_write(void)
     trio_check(agreed_base(B, "{t}") > UINT32_MAX, "no number is used again");
 }
 
+// restart-1, restart-4. The voters keep their rows, and no replica keeps the write.
+static void restarts_with_intact_voters(void)
+{
+    write_without(C, "SET {t}lost a NX");
+    trio_restart_without(A, "{t}lost");
+    trio_restart_without(B, "{t}lost");
+    trio_drop(GR_MSG_BEGIN, false);
+    bool is_doubtful = false;
+    for (int ms = 0; ms < 60000 && !is_doubtful; ms += 10) {
+        trio_pass(10);
+        is_doubtful = gr_node_is_doubtful(trio_node(C), partition_of("{t}"));
+    }
+    trio_mend();
+    trio_check(is_doubtful, "C no longer infers deletions from its clock");
+    trio_expect(B, "SET {t}lost b NX", "OK");
+    trio_check(agreed_base(B, "{t}") > UINT32_MAX, "no number is used again");
+}
+
 // restart-4. Only the voter row of C has the write.
 static void restarts_with_a_pending_write(void)
 {
@@ -306,6 +324,7 @@ int main(void)
         {"an agreed write drops a lost value", drops_a_lost_value_from_an_agreed_write, 2, {0}},
         {"two partial replicas serve together", serves_from_two_partial_replicas, 2, {0}},
         {"a partition restarts after a lost write", restarts_after_a_lost_write, 2, {0}},
+        {"intact voters restart after a lost write", restarts_with_intact_voters, 2, {0}},
         {"a restart keeps a pending write", restarts_with_a_pending_write, 2, {0}},
         {"a site opposes a candidate with a cut link", opposes_a_candidate_with_a_cut_link, 2, {0}},
         {"a site elects one of two candidates", elects_one_of_two_candidates, 2, {0}},
