@@ -285,8 +285,8 @@ struct gr_dumped {
 struct gr_dump {
     const struct gr_dumped *key;
     uint32_t count;
-    uint16_t absent[GR_REPLICAS_MAX]; // dump-2: members
-    uint8_t absent_count;
+    uint16_t absent[GR_REPLICAS_MAX], skipped[GR_REPLICAS_MAX]; // dump-2: members
+    uint8_t absent_count, skipped_count;
 };
 
 struct gr_lock_grant;

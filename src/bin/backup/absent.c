@@ -3,7 +3,8 @@
 //   absent-1  The walk begins when no member keeps a hint that is older than the walk for a member that
 //       is up. Until then a write may be on fallback nodes only.
 //   absent-2  The walk is incomplete if that wait has timed out, or if W members were absent at any
-//       time. An acknowledged write is on W members, so fewer cannot hide it.
+//       time. An acknowledged write is on W members, so fewer cannot hide it. A member that a
+//       page has skipped (dump-4) counts only for that page.
 //   absent-3  A demoted member counts as absent instead of being waited for, if fewer than W members are slow or down.
 #include <poll.h>
 
@@ -12,13 +13,38 @@
 
 enum { HINTS_POLL_MS = 100 };
 
-void gr_absent_add(struct gr_absent *absent, struct gr_bytes name)
+static bool is_absent(const struct gr_absent *absent, struct gr_bytes name)
 {
     for (uint32_t i = 0; i < absent->count; i++)
         if (gr_bytes_equal(absent->name[i], name))
-            return;
-    if (absent->count < GR_COUNT(absent->name))
+            return true;
+    return false;
+}
+
+void gr_absent_add(struct gr_absent *absent, struct gr_bytes name)
+{
+    if (!is_absent(absent, name) && absent->count < GR_COUNT(absent->name))
         absent->name[absent->count++] = gr_arena_copy(&absent->arena, name);
+}
+
+static bool is_listed(const struct gr_reply *list, struct gr_bytes name)
+{
+    for (uint32_t i = 0; list != NULL && i < list->count; i++)
+        if (gr_bytes_equal(list->value[i].text, name))
+            return true;
+    return false;
+}
+
+// absent-2.
+void gr_absent_add_page(struct gr_absent *absent, const struct gr_target *target,
+    const struct gr_reply *missing, const struct gr_reply *skipped)
+{
+    uint32_t count = absent->count;
+    for (uint32_t i = 0; i < missing->count; i++)
+        count += !is_absent(absent, missing->value[i].text);
+    for (uint32_t i = 0; i < missing->count; i++)
+        if (count >= target->w || !is_listed(skipped, missing->value[i].text))
+            gr_absent_add(absent, missing->value[i].text);
 }
 
 // absent-3.
@@ -90,8 +116,8 @@ const char *gr_absent_too_many(struct gr_absent *absent, const struct gr_target 
         return NULL;
     struct gr_writer why;
     gr_writer_init(&why, 1 << 20);
-    gr_text_print(
-        &why, "W is %d, and these members were down, unreachable or damaged:", (int)target->w);
+    gr_text_print(&why,
+        "W is %d, and these members were down, slow, unreachable or damaged:", (int)target->w);
     for (uint32_t i = 0; i < absent->count; i++)
         gr_text_print(&why, " %.*s", GR_TEXT_SHOWN(absent->name[i]));
     gr_write_u8(&why, 0);

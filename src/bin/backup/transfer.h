@@ -121,6 +121,9 @@ struct gr_absent {
 };
 
 void gr_absent_add(struct gr_absent *absent, struct gr_bytes name);
+// The lists are those of a page of GR.DUMP. `skipped` is NULL if the node is 0.5.0.
+void gr_absent_add_page(struct gr_absent *absent, const struct gr_target *target,
+    const struct gr_reply *missing, const struct gr_reply *skipped);
 // Call it before the walk.
 void gr_absent_wait_for_hints(struct gr_absent *absent, struct gr_target *target);
 // NULL, or a sentence that names the members if they can hide an acknowledged write.

@@ -100,8 +100,8 @@ static int ask_page(struct step *step, gr_cursor cursor, const struct gr_reply *
     if (absent == NULL || gr_reply_field(*ret, "entries") == NULL ||
         gr_reply_field(*ret, "large") == NULL)
         return malformed();
-    for (uint32_t i = 0; i < absent->count && walk->absent != NULL; i++)
-        gr_absent_add(walk->absent, absent->value[i].text);
+    if (walk->absent != NULL)
+        gr_absent_add_page(walk->absent, walk->target, absent, gr_reply_field(*ret, "skipped"));
     step->walk->replicas = gr_reply_number(*ret, "replicas");
     step->walk->bandwidth = gr_reply_number(*ret, "bandwidth");
     count_traffic(step, gr_reply_field(*ret, "entries"));

@@ -5,7 +5,7 @@
 //
 //   dump-1  The pages of all holders that answer are merged, and they must be at least R. R alone would
 //       miss a write that a fallback node has acknowledged and only one owner has.
-//   dump-2  The result names the voters whose page is missing.
+//   dump-2  The result names the voters whose page is missing, and which of them were only skipped as demoted.
 //   dump-3  A key that a page does not have completely is only named. The client reads it with gets.
 //   dump-4  Demoted and silent holders are asked only if R needs them, or if W members are slow or down. The
 //       backup would then be incomplete without them (backup-1).
@@ -71,6 +71,8 @@ static void answer(struct gr_node *node, struct dump *dump)
         most += dump->page[i].count;
         if (!(dump->answered >> i & 1)) // dump-2
             page.absent[page.absent_count++] = dump->list.voter[i];
+        if ((dump->unasked >> i & 1) && gr_health_is_demoted(node, dump->list.voter[i]))
+            page.skipped[page.skipped_count++] = dump->list.voter[i];
     }
     struct gr_dumped *keys = gr_arena_array(&node->scratch, struct gr_dumped, most);
     page.key = keys;

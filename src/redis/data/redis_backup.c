@@ -107,12 +107,21 @@ GR_REDIS_PREPARE(gr_dump_page)
     cmd->total = 1;
 }
 
+static void reply_members(struct gr_redis *session, struct gr_resp *resp, const char *field,
+    const uint16_t *member, uint8_t count)
+{
+    gr_resp_text(resp, field);
+    gr_resp_array(resp, count);
+    for (uint8_t i = 0; i < count; i++)
+        gr_resp_text(resp, session->host.ring(session->host.host)->member[member[i]].name);
+}
+
 static void reply_page(struct gr_redis *session, struct gr_redis_command *cmd,
     const struct gr_result *result, struct gr_bytes entries, size_t large)
 {
     const struct gr_dump *dump = result->dump;
     struct gr_resp resp = gr_redis_reply(session, cmd);
-    gr_resp_map(&resp, 6);
+    gr_resp_map(&resp, 7);
     gr_resp_entry_integer(
         &resp, "cursor", result->cursor == GR_CURSOR_END ? 0 : (int64_t)result->cursor);
     gr_resp_text(&resp, "entries");
@@ -126,10 +135,8 @@ static void reply_page(struct gr_redis *session, struct gr_redis_command *cmd,
         }
     }
     gr_resp_entry_integer(&resp, "replicas", result->acks);
-    gr_resp_text(&resp, "absent");
-    gr_resp_array(&resp, dump->absent_count);
-    for (uint8_t i = 0; i < dump->absent_count; i++)
-        gr_resp_text(&resp, session->host.ring(session->host.host)->member[dump->absent[i]].name);
+    reply_members(session, &resp, "absent", dump->absent, dump->absent_count);
+    reply_members(session, &resp, "skipped", dump->skipped, dump->skipped_count);
     gr_resp_entry_integer(&resp, "bandwidth",
         session->host.agreed(session->host.host, GR_AGREED_BACKGROUND_BANDWIDTH));
 }
