@@ -160,6 +160,21 @@ static void releases_the_lock_of_a_lost_grant(void)
     trio_drop(GR_MSG_RESULT, false);
 }
 
+// route-8. A answers other requests, so B keeps waiting for the grant after its timeout.
+static void repeats_the_request_of_a_lost_grant(void)
+{
+    trio_expect(A, "SET k v", "OK");
+    trio_drop(GR_MSG_RESULT, true);
+    trio_expect(B, "MULTI", "OK");
+    trio_expect(B, "GETDEL k", "QUEUED");
+    trio_begin(B, "EXEC");
+    trio_pass(ACTIVITY_MS);
+    trio_drop(GR_MSG_RESULT, false);
+    trio_expect(B2, "INCR n", "1");
+    trio_expect(B, "", "[v]");
+    trio_everywhere("GET k", "nil");
+}
+
 int main(void)
 {
     static const struct trio_story stories[] = {
@@ -170,6 +185,7 @@ int main(void)
         {"a lost read under a lock is repeated", repeats_a_read_under_a_lock, 2, {0}},
         {"its first repetition needs no hedge", repeats_it_without_hedges, 2, {0}},
         {"the lock of a lost grant is released", releases_the_lock_of_a_lost_grant, 2, {0}},
+        {"the request of a lost grant is repeated", repeats_the_request_of_a_lost_grant, 2, {0}},
         {"a commit without its last pieces restarts", restarts_a_cut_commit, 2, {0}},
     };
     return trio_tell(stories, GR_COUNT(stories));

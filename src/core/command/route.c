@@ -23,6 +23,7 @@
 //       coordinator is replaced, because slow reads at several of them mean overload.
 //   route-8  A read under a lock that the transaction already has is repeated after each two read
 //       timeouts, because a lost one would keep the key locked. Each repetition after the first counts as a hedge (peer-3).
+//       A request for a new lock may be queued, so it is repeated only when its own timeout is extended (call-1).
 //   route-9  If all reachable owners are out of disk space, the first one still coordinates the commands
 //       that add no data, so that they stay serializable. A transaction goes there only if this node
 //       is full too, because fallback nodes could otherwise take its additions.
@@ -553,6 +554,8 @@ void gr_route_timer(struct gr_node *node, struct gr_call *call)
         set_timer(node, route);
     } else if (!route->gives_up && is_needed(node, route) &&
                gr_call_goes_on(node, call, node->peer[route->target].heard)) {
+        if (route->state == SENT && route->command.kind == GR_COMMAND_LOCK && !route->pinned)
+            (void)send_command(node, route); // route-8
         set_timer(node, route);
     } else if (may_have_written(route)) {
         fail(node, route, GR_INDETERMINATE, GR_ERR_NO_REPLY);
