@@ -57,6 +57,7 @@ script_names = [
     'exchange_offer_dropped',
     'exchange_horizons',
     'exchange_refused',
+    'exchange_reset_share',
     'exchange_served',
     'exchange_slices',
     'exchange_touched',

@@ -12,7 +12,7 @@
 //
 //   absence-1  An absence is trusted only from a replica that has seen a write unknown to the
 //       replica that has the value. If it has seen nothing more, no write can have removed the
-//       value, and the absence is data loss. (Values with a TTL are exempt; see shows_more.) This
+//       value, and the absence is data loss. (Values with a TTL and fully reset shares are exempt.) This
 //       test is valid only if no data was lost earlier. A replica that has lost records relearns
 //       writes without learning what they replaced, and so does every replica that gets those
 //       writes from it. From then on the partition is `doubtful`, and an absence is trusted solely
@@ -56,7 +56,9 @@ static bool shows_more(const struct gr_record *held, const struct gr_record *sho
     // due, and whoever merged with that one has lost nothing.
     for (uint32_t i = 0; i < shown->count; i++) {
         const struct gr_sibling *sibling = &shown->sibling[i];
-        if (sibling->expires.ms == 0 && gr_context_covers(&held->context, &sibling->dot) &&
+        bool is_reset = sibling->share && !gr_share_counts(sibling); // horizon-4
+        if (sibling->expires.ms == 0 && !is_reset &&
+            gr_context_covers(&held->context, &sibling->dot) &&
             gr_record_find(held, &sibling->dot) == NULL)
             return gr_context_includes(&shown->context, &held->context);
     }
