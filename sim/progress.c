@@ -425,11 +425,12 @@ static bool is_behind_failing_command(const struct sim *sim, const struct sim_op
 
 static void check_waiter(const struct sim *sim, const struct sim_op *ended, struct sim_op *op)
 {
-    op->was_behind_fault |= is_command(op) && is_overdue_before(sim, ended, op) &&
-                            sim->now - op->issued_ns >= sim->node[op->node].config.write_timeout.ns;
+    op->was_behind_fault |=
+        is_command(op) && is_overdue_before(sim, ended, op) &&
+        2 * (sim->now - op->issued_ns) >= sim->node[op->node].config.write_timeout.ns;
 }
 
-// progress-7. A command that has spent its whole timeout behind `ended` may get its refusal a moment later.
+// progress-7. A command that has spent most of its timeout behind `ended` may be refused behind the next one.
 void sim_progress_note_waiters(struct sim *sim, const struct sim_op *ended)
 {
     for (int c = 0; c < sim->clients.count; c++)

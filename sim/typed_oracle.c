@@ -16,6 +16,7 @@
 //       An increment can remain in the sum that a concurrent increment with a token has written (sums-1).
 //   typed_oracle-5  No spent share (one that a reset has fully observed) remains for an incarnation that
 //       is still running. A share that it opened without an owner waits for the horizon (ownerless-2).
+//       So does one beside an agreed value (spent-3).
 //   typed_oracle-6  A flush that all members answered removes everything that was acknowledged before it
 //       began, except sums that moved to another share in the meantime (counter-6). It removes no write
 //       that began after it ended. If some members did not answer, increments may be removed together
@@ -513,7 +514,7 @@ static bool has_spent(const struct gr_record *stored, struct gr_actor actor)
 {
     for (struct gr_siblings all = {.of = stored}; gr_siblings_next(&all);)
         if (all.at->share && !gr_share_counts(all.at) && all.at->origin.id.run != 0 &&
-            gr_actor_compare(all.at->dot.actor, actor) == 0)
+            gr_actor_compare(all.at->dot.actor, actor) == 0 && !gr_siblings_beside_agreed(&all))
             return true;
     return false;
 }

@@ -226,6 +226,26 @@ static void later_writes_survive_a_marker(void)
     trio_everywhere("GET renamed", "8");
 }
 
+// counter-8. The second delete finds only a reset share, so it knows no TTL to leave on that.
+static void a_repeated_delete_keeps_the_ttl_of_a_counter(void)
+{
+    MISS_WRITES("INCR k");
+    trio_mend();
+    trio_cut(B);
+    trio_expect(C, "DEL k", "1");
+    trio_pass(10);
+    trio_props("default", "r", "1");
+    trio_expect(B, "EXPIRE k 100000", "1");
+    trio_props("default", "r", "2");
+    trio_pass(10);
+    trio_expect(C, "DEL k", "0");
+    trio_pass(10);
+    trio_expect(B, "INCR k", "2");
+    trio_mend();
+    trio_expect(A, "GET k", "1");
+    trio_check(trio_ask(A, "TTL k")[0] == '9', "the later increment still expires");
+}
+
 static void a_marker_that_hides_nothing_expires(void)
 {
     MISS_WRITES("SET other v");
@@ -271,6 +291,8 @@ int main(void)
         {"a voting hint is no owner", a_voting_hint_is_no_owner, 1, {0}},
         {"a quorum of owners writes no marker", a_quorum_of_owners_writes_no_marker, 2, {0}},
         {"later writes survive a marker", later_writes_survive_a_marker, 1, {0}},
+        {"a repeated delete keeps the TTL of a counter",
+            a_repeated_delete_keeps_the_ttl_of_a_counter, 1, {0}},
         {"a marker that hides nothing expires", a_marker_that_hides_nothing_expires, 1, {0}},
         {"a marker needs no disk space", a_marker_needs_no_disk_space, 1, {0}},
         {"the previous release gets no marker", the_previous_release_gets_no_marker, 1, {0}},

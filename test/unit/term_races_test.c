@@ -1,5 +1,7 @@
 // Tests terms whose messages, disks or ring change at a bad moment. Node A coordinates at first.
-#include "core/replica/replica.h"
+#include <string.h>
+
+#include "core/request/coordinate.h"
 #include "core/strict/term.h"
 #include "test/trio_inside.h"
 
@@ -398,6 +400,79 @@ static void makes_no_first_state_from_corrupt_rows(void)
     trio_check(voter_of(A, "k")->row.state.last > UINT32_MAX, "no number is used again");
 }
 
+// ---- reads and sums ----------------------------------------------------------------------------
+
+static uint64_t read_id, agreed_base;
+static uint16_t read_peer;
+static bool has_read;
+
+static void note_read(void * /*host*/, const struct gr_effect *effect)
+{
+    if (effect->type == GR_EFFECT_SEND && effect->message->type == GR_MSG_READ) {
+        read_id = effect->message->id;
+        read_peer = effect->peer;
+    }
+}
+
+static void note_agreed(struct gr_node * /*node*/, const struct gr_asker * /*asker*/,
+    const struct gr_result *result, bool /*settled*/)
+{
+    has_read = result->err == GR_OK && result->merged->count == 0;
+    agreed_base = result->agreed == NULL ? 0 : gr_clock_base(result->agreed, GR_STRICT_ACTOR);
+}
+
+// term-4. One peer shows an agreed write, and fails before it sends the value. The other has lost that write.
+static void counts_only_the_agreed_writes_that_it_has_read(void)
+{
+    trio_expect(A, "GET k", "nil");
+    struct gr_node *node = mutable_node(A);
+    struct gr_key key = gr_key_make(gr_bytes_text(GR_BUCKET_FIRST), gr_bytes_text("k"));
+    node->sink = &(struct gr_sink){.emit = note_read};
+    gr_get_start(node, &(struct gr_asker){.kind = GR_ASKER_HERE, .told = note_agreed}, &key,
+        &(struct gr_get_options){
+            .r = 2, .scope = GR_SCOPE_ALL, .wants_agreed = true, .timeout = gr_span_ms(500)});
+    struct gr_call *get = gr_call_find(node, GR_CALL_GET, read_id);
+    struct gr_sibling sibling = {.dot = {GR_STRICT_ACTOR, 1}, .origin.time = 1, .bare = true};
+    struct gr_clock agreed = {0};
+    (void)gr_clock_add(&agreed, &sibling.dot);
+    struct gr_record shown = {
+        .sibling = &sibling, .count = 1, .context = {&sibling.dot, .vv_count = 1}};
+    gr_get_on_message(
+        node, get, read_peer, &(struct gr_message){.state = {.record = shown, .agreed = &agreed}});
+    gr_get_on_link_down(node, get, read_peer);
+    gr_get_on_message(node, get, read_peer, &(struct gr_message){0});
+    node->sink = NULL;
+    gr_clock_deinit(&agreed);
+    trio_check(has_read && agreed_base == 0, "the result does not claim the write that it lacks");
+}
+
+// spent-3. A replica whose clock is reset could otherwise pass the sum on without the mark.
+static void keeps_the_marked_shares_beside_a_sum(void)
+{
+    trio_expect(A, "INCRBY n 5", "5");
+    trio_expect(A, "MULTI", "OK");
+    trio_expect(A, "GET n", "QUEUED");
+    trio_expect(A, "INCR n", "QUEUED");
+    trio_expect(A, "EXEC", "[5 6]");
+    trio_mend();
+    trio_check(trio_stored(A, "n").count == 2, "the share stays");
+    trio_everywhere("GET n", "6");
+    trio_expect(A, "DEL n", "1");
+    trio_nothing_is_left("n");
+}
+
+// search-2. Each owner refuses because it lacks the other for PW.
+static void names_the_missing_majority(void)
+{
+    trio_anew_with(2);
+    trio_set(GR_AGREED_PW, 2);
+    trio_link(A, B, false);
+    const struct gr_bytes word[] = {gr_bytes_text("GETDEL"), gr_bytes_text("k")};
+    struct gr_bytes reply = trio_ask_raw(C, word, GR_COUNT(word));
+    const char wanted[] = "2 of 2 owners are needed";
+    trio_check(memmem(reply.data, reply.size, wanted, strlen(wanted)) != NULL, wanted);
+}
+
 int main(void)
 {
     static const struct trio_story stories[] = {
@@ -424,6 +499,10 @@ int main(void)
             {0}},
         {"a former owner expects no writes", expects_no_writes_at_a_former_owner, 2, {0}},
         {"corrupt rows give no first state", makes_no_first_state_from_corrupt_rows, 2, {0}},
+        {"a read counts only the agreed writes that it has",
+            counts_only_the_agreed_writes_that_it_has_read, 2, {0}},
+        {"marked shares stay beside a sum", keeps_the_marked_shares_beside_a_sum, 2, {0}},
+        {"a refusal names the missing majority", names_the_missing_majority, 2, {0}},
     };
     return trio_tell(stories, GR_COUNT(stories));
 }

@@ -234,6 +234,10 @@ static struct gr_record write_string(struct gr_node *node, const struct gr_decis
     struct gr_record shares = gr_change_remains(arena, &seen); // counter-4
     if (gr_record_empty(&shares) || !GR_RULE(node, SHARES_TAKEN))
         return delta;
+    if (effect->marks && d->read.value.type == GR_TYPE_NONE) { // counter-8: it knows no TTL.
+        shares = gr_counter_reset(arena, &shares, 0);
+        return gr_counter_with(arena, &delta, &shares);
+    }
     if (effect->action != TOUCH)
         shares = gr_counter_reset(arena, &shares, origin->time);
     if (effect->action == TOUCH)

@@ -20,7 +20,7 @@
 //       An unverified replica does not send its state (unverified.c).
 //   route-7  A coordinator with slow links answers pings, but its reads time out. The command then
 //       goes to the next owner, which gets the whole timeout. After write_timeout only the first
-//       coordinator is replaced, because slow reads at several of them mean overload.
+//       slow coordinator is replaced, because slow reads at several of them mean overload.
 //   route-8  A read under a lock that the transaction already has is repeated after each two read
 //       timeouts, because a lost one would keep the key locked. Each repetition after the first counts as a hedge (peer-3).
 //       A request for a new lock may be queued, so it is repeated only when its own timeout is extended (call-1).
@@ -50,6 +50,7 @@ struct route {
     bool pinned;         // route-5
     bool is_conditional; // wherever a majority agrees (classes-1)
     bool was_declined;   // claim-8
+    bool was_slowed;     // route-7
     uint32_t partition;
     uint16_t target;
     struct gr_instant chosen;        // when `target` was
@@ -431,7 +432,7 @@ static bool is_too_slow(
 {
     return result->err == GR_ERR_READ_QUORUM && route->target != node->config.self &&
            result->timeout.ns >= node->config.failover_timeout.ns && !route->call.asker.timed &&
-           (route->tried_count == 1 ||
+           (!route->was_slowed ||
                node->now.ns < route->call.begun.ns + node->config.write_timeout.ns);
 }
 
@@ -496,10 +497,11 @@ void gr_route_on_result(
             route->command.refusal = GR_OK;
         route->was_declined |=
             route->command.mode == GR_MODE_CLAIM && result->err == GR_ERR_UNREACHABLE;
-        if (is_too_slow(node, route, result) || is_stuck_at_demoted(node, route, result))
+        bool is_slow = is_too_slow(node, route, result);
+        if (is_slow || is_stuck_at_demoted(node, route, result))
             extend(node, route);
-        if (result->err == GR_ERR_STALLED || is_too_slow(node, route, result))
-            route->command.fails_over = true; // claim-5
+        route->was_slowed |= is_slow;
+        route->command.fails_over |= is_slow || result->err == GR_ERR_STALLED; // claim-5
         next_target(node, route);
     } else {
         if (seeks_term(route))

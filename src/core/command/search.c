@@ -70,9 +70,10 @@ void gr_search_note_refusal(struct gr_node *node, struct gr_search *search,
     search->has_hope |= err == GR_ERR_NOT_COORDINATOR || (is_temporary && command->is_conditional);
     if (err == GR_ERR_NOT_COORDINATOR)
         return;
+    bool lacks_majority = err == GR_ERR_READ_QUORUM || err == GR_ERR_TIMEOUT ||
+                          (err == GR_ERR_QUORUM && result->needed <= node->ring->n / 2 + 1);
     if (!is_temporary && search->reason != GR_ERR_STRICT_LOST)
-        search->reason =
-            err == GR_ERR_READ_QUORUM || err == GR_ERR_TIMEOUT ? GR_ERR_STRICT_QUORUM : err;
+        search->reason = lacks_majority ? GR_ERR_STRICT_QUORUM : err;
     struct gr_preference list = gr_holder_list(node, partition_of(node, command));
     int position = gr_preference_voted(&list, member);
     if (position >= 0 && command->mode != GR_MODE_STRICT) // search-3

@@ -13,6 +13,16 @@ static inline bool gr_actor_is_strict(struct gr_actor actor)
     return actor.run == UINT64_MAX && actor.store == 1;
 }
 
+// The current sibling's key or element has an agreed value.
+static inline bool gr_siblings_beside_agreed(const struct gr_siblings *all)
+{
+    const struct gr_record *row = all->in == NULL ? all->of : &all->in->record;
+    for (uint32_t i = 0; i < row->count; i++)
+        if (gr_actor_is_strict(row->sibling[i].dot.actor))
+            return true;
+    return false;
+}
+
 // The agreed writes that a clock has. The result borrows from it.
 static inline struct gr_clock gr_agreed_dots(const struct gr_clock *clock)
 {

@@ -10,6 +10,8 @@
 //   spent-2  A share is removed only once the write that replaced the counter is on this node's
 //       disk, and only if nothing has been added to the share since. Otherwise a crash could bring
 //       the counter back without the share.
+//   spent-3  A share beside an agreed value waits for the pruning horizon. That value may be a sum which includes the
+//       share (sums-1). A replica that recovers from corruption forgets removals, so it could count the share again.
 //
 // Owns: node->spent. Limits: KEYS_MAX queued keys. Further keys are found again by their next write
 // or by a scrub.
@@ -32,10 +34,15 @@ static void forget(struct gr_node *node, struct spent *spent)
     gr_hook_memory(spent, 0);
 }
 
-// spent-1.
-static bool may_go(const struct gr_node *node, uint32_t partition, const struct gr_sibling *share)
+// spent-1, spent-3.
+static bool may_go(const struct gr_node *node, uint32_t partition, const struct gr_siblings *all)
 {
+    const struct gr_sibling *share = all->at;
     if (!share->share || gr_share_counts(share) || !GR_RULE(node, KEPT_SHARE))
+        return false;
+    uint64_t horizon = gr_clock_horizon(&node->partition[partition].clock);
+    bool is_settled = horizon > 0 && share->origin.id.number <= horizon;
+    if (!is_settled && gr_siblings_beside_agreed(all))
         return false;
     struct gr_pen pen = gr_dots_pen(node, partition);
     if (gr_pen_holds(&pen, share))
@@ -44,20 +51,19 @@ static bool may_go(const struct gr_node *node, uint32_t partition, const struct 
     bool left = holder < 0 || node->ring->member[holder].gone ||
                 (gr_ring_position(node->ring, partition, (uint16_t)holder) < 0 &&
                     !gr_holder_says(node, (uint16_t)holder, partition));
-    uint64_t horizon = gr_clock_horizon(&node->partition[partition].clock);
-    return left && horizon > 0 && share->origin.id.number <= horizon;
+    return left && is_settled;
 }
 
 void gr_spent_look(struct gr_node *node, const struct gr_key *key, const struct gr_record *record)
 {
     uint32_t partition = gr_ring_partition(node->ring, key->slot), count = 0;
     for (struct gr_siblings all = {.of = record}; gr_siblings_next(&all);)
-        count += all.at->share && may_go(node, partition, all.at);
+        count += all.at->share && may_go(node, partition, &all);
     if (count == 0 || node->spent.count == KEYS_MAX)
         return;
     struct gr_dot *dot = gr_arena_array(&node->scratch, struct gr_dot, count), *next = dot;
     for (struct gr_siblings all = {.of = record}; gr_siblings_next(&all);)
-        if (may_go(node, partition, all.at))
+        if (may_go(node, partition, &all))
             *next++ = all.at->dot;
     struct gr_context those = gr_context_make(&node->scratch, NULL, 0, dot, count); // draft-3
     struct gr_record shares = gr_change_covered(&node->scratch, record, &those);

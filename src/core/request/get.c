@@ -190,8 +190,11 @@ static void answer(struct gr_node *node, struct gr_get *get, enum gr_err err)
         .now = node->wall,
         .replicas_differ = get->options.compares && answers_differ(get),
         .degraded = merged && get->is_degraded,
-        .confirmations = gr_need_bits(get->confirmed_by),
-        .agreed = get->agreed.count > 0 ? &get->agreed : NULL,
+        .confirmations =
+            get->confirmed_by == 0
+                ? 0
+                : gr_need_bits(get->confirmed_by & gr_get_positions(get, GR_GET_ANSWERED)),
+        .agreed = gr_get_agreed(node, get),
     };
     if (get->options.explain)
         gr_get_explain(node, get, &result);

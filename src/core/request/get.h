@@ -89,9 +89,9 @@ struct gr_get {
     // get_degraded.c
     uint8_t replaced; // positions for which an empty fallback node counts, a bit each
     bool is_degraded;
-    uint8_t confirmed_by;   // positions of peers that have shown options.stamp, a bit each
-    struct gr_clock agreed; // of the peers that have answered
-    bool needs_owner;       // get-9; checked again at retry_at
+    uint8_t confirmed_by;    // positions of peers that have shown options.stamp, a bit each
+    struct gr_clock *agreed; // by position, or NULL
+    bool needs_owner;        // get-9; checked again at retry_at
     // missed-3
     uint8_t unmarked;   // positions whose owners have answered without a mark, a bit each
     bool awaits_others; // R is met; checked again at retry_at
@@ -231,6 +231,8 @@ void gr_get_ask_again(struct gr_node *node, const struct gr_get *get);
 bool gr_get_ask_first(struct gr_node *node, struct gr_get *get, uint8_t position);
 // term-3, term-4. Before that STATE is taken.
 void gr_get_note_term(struct gr_get *get, uint16_t peer, const struct gr_message *message);
+// term-4. The agreed writes of the answers that are merged, in node->scratch. NULL: they have none.
+const struct gr_clock *gr_get_agreed(struct gr_node *node, const struct gr_get *get);
 // That member is about to answer.
 void gr_get_note_mark(struct gr_get *get, uint16_t member, bool is_marked);
 // missed-3. R is met. True: the get waits for further owners, and its timer is set.

@@ -466,8 +466,25 @@ void gr_get_note_term(struct gr_get *get, uint16_t peer, const struct gr_message
     if (position < 0 || message->status != GR_OK || get->state[position] != GR_GET_ASKED)
         return;
     get->confirmed_by |= (uint8_t)(message->state.has_stamp << position);
-    if (message->state.agreed != NULL)
-        get->agreed = gr_clock_in_arena(&get->call.arena, message->state.agreed, &get->agreed);
+    if (message->state.agreed == NULL)
+        return;
+    if (get->agreed == NULL)
+        get->agreed = gr_arena_take_zero(&get->call.arena, get->list.n * sizeof *get->agreed);
+    get->agreed[position] = gr_clock_in_arena(&get->call.arena, message->state.agreed, NULL);
+}
+
+const struct gr_clock *gr_get_agreed(struct gr_node *node, const struct gr_get *get)
+{
+    const struct gr_clock *all = NULL;
+    for (uint8_t i = 0; get->agreed != NULL && i < get->list.n; i++) {
+        if (get->state[i] != GR_GET_ANSWERED || get->agreed[i].count == 0)
+            continue;
+        struct gr_clock *both = gr_arena_new(&node->scratch, struct gr_clock);
+        *both =
+            all == NULL ? get->agreed[i] : gr_clock_in_arena(&node->scratch, &get->agreed[i], all);
+        all = both;
+    }
+    return all;
 }
 
 void gr_get_note_mark(struct gr_get *get, uint16_t member, bool is_marked)
