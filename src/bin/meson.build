@@ -3,6 +3,7 @@ gramme_sources = [gr_shell_hooks] + files(
     'ask.c',
     'audit.c',
     'backup/absent.c',
+    'backup/absent_list.c',
     'backup/backup.c',
     'backup/buckets.c',
     'backup/existing.c',

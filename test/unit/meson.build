@@ -5,9 +5,12 @@ options_dep = declare_dependency(
     dependencies: gr_shell_dep,
 )
 
+absent_dep = declare_dependency(sources: files('../../src/bin/backup/absent_list.c'), dependencies: gr_shell_dep)
+
 # One line per module: its name and what it links. The source is <module>_test.c, with one cmocka
 # group, because TAP allows one plan per program.
 unit_tests = [
+    ['absent', absent_dep],
     ['bytes', gr_base_dep],
     ['arena', gr_base_dep],
     ['map', gr_base_dep],
