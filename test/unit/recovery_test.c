@@ -497,19 +497,18 @@ static void bandwidth_is_limited(void)
 // The exchanges that C has begun for a partition that it did not hold, and that have not succeeded. B keeps its
 // replica until the voters change, and may be too busy for later comparisons.
 static uint64_t open_transfer[PARTITIONS];
-static int begun_transfers, open_transfers;
+static int begun, ended; // transfers
 
 static bool note_transfer(int from, int to, const struct gr_message *message, size_t /*bytes*/)
 {
     if (from == C && message->type == GR_MSG_BEGIN &&
         !gr_node_held(trio_node(C), message->begin.partition)) {
         open_transfer[message->begin.partition] = message->id;
-        begun_transfers++;
-        open_transfers++;
+        begun++;
     }
     bool succeeds = to == C && message->type == GR_MSG_JOINED && message->status == GR_OK;
     for (int partition = 0; succeeds && partition < PARTITIONS; partition++)
-        open_transfers -= open_transfer[partition] == message->id;
+        ended += open_transfer[partition] == message->id;
     return false;
 }
 
@@ -520,8 +519,7 @@ static void transfer_large_partitions(int deletes)
     trio_skip_claims(A);
     trio_config(C)->index_page_rows = 512;
     trio_config(C)->exchange_bytes = 384 << 10;
-    begun_transfers = open_transfers = 0;
-    memset(open_transfer, 0, sizeof open_transfer);
+    begun = ended = 0;
     trio_watch(note_transfer);
     begin_transfer(8000, 200);
     for (int i = 0; i < deletes; i++) {
@@ -534,8 +532,7 @@ static void transfer_large_partitions(int deletes)
         "all keys arrive");
     trio_check(trio_reached(C, GR_PROBE_EXCHANGE_COPIED) >= PARTITIONS, "the copies are kept");
     trio_check(stats(C).keys_offered < 8000, "no key is offered twice");
-    trio_check(
-        begun_transfers >= PARTITIONS && open_transfers == 0, "no exchange of a transfer fails");
+    trio_check(begun >= PARTITIONS && ended == begun, "no exchange of a transfer fails");
 }
 
 static void large_partitions_complete(void)
