@@ -11,7 +11,7 @@
 //   copies-3  A replica whose row was removed or altered claims only what its record says. Its clock
 //       would claim that everything missing there was deleted.
 //   copies-4  A removed node can fetch data again before it learns of its removal. It is no replica, because no
-//       member fetches from it.
+//       member fetches from it. A node with an outdated ring can deliver a hint to it, which loses that copy.
 //   copies-5  A store without a list of its partitions, as after a salvage, is a replica only of those that
 //       the node owns. Other nodes store flush watermarks too, but no replica fetches them.
 #include "base/hash.h"

@@ -54,7 +54,10 @@ void sim_oracle_loses(struct sim_oracle *oracle, int node, int key, bool votes)
         for (int m = 0; m < sim_node_count(oracle->sim); m++) {
             bool holder = m != node && sim_holds(oracle->sim, m, op, &op->dot);
             held |= (unsigned)holder << m;
-            given |= holder && sim_gives(oracle->sim, node, m, op->partition);
+            // An empty disk is filled only by the nodes that hold the partition (transfer-1).
+            bool is_source =
+                key >= 0 || votes || (sim_holders(oracle->sim, op->partition) >> m & 1);
+            given |= holder && is_source && sim_gives(oracle->sim, node, m, op->partition);
             // A node that has reset its clock may not have synced that yet.
             known |= holder && (op->holds >> m & 1) && sim_replaced(oracle->sim, m, op);
         }

@@ -19,7 +19,7 @@
 //       node replaces a busy owner.
 //   progress-6  A request counts as excused if any failure would have been accepted, whatever its
 //       outcome was.
-//   progress-7  A command may find its key locked while an earlier command on that key has met a fault
+//   progress-7  A command may find its key locked while another command on that key has met a fault
 //       and is overdue. Without an owner, that command keeps the lock until its write ends (execute-5).
 //       At a failing coordinator it can also outlast the NO_REPLY that its client has got.
 //   progress-8  A request that may use a degraded read needs one voter, and a fallback node for each
@@ -34,7 +34,8 @@
 //   progress-12  Rules 3 and 7 excuse nothing beside a lone slow node, once its peers have had time to demote it
 //       (impairments-2). R other voters must be reachable, because a command's read otherwise needs that node.
 //   progress-13  A conditional command may be refused unless a majority of the voters had a state and all agreed writes,
-//       and reached each other. Any command may have an unknown outcome if some owners could not reach each other,
+//       and reached each other. One of them must also have had the quorums.
+//       Any command may have an unknown outcome if some owners could not reach each other,
 //       because a rival can then depose its coordinator (execute_reply-3).
 #include "sim/world.h"
 
@@ -367,7 +368,6 @@ static bool is_overdue_before(
 {
     bool locks = is_command(other) || other->coordinator != 0; // as a plain SET of a paged key does
     return other != op && locks && other->key == op->key && other->partition == op->partition &&
-           other->issued_ns <= op->issued_ns &&
            sim->now - other->issued_ns >= sim->node[op->node].config.write_timeout.ns &&
            reachable(sim, other, other->node) != (1u << sim->node_count) - 1;
 }
@@ -425,12 +425,11 @@ static bool is_behind_failing_command(const struct sim *sim, const struct sim_op
 
 static void check_waiter(const struct sim *sim, const struct sim_op *ended, struct sim_op *op)
 {
-    op->was_behind_fault |=
-        is_command(op) && is_overdue_before(sim, ended, op) &&
-        2 * (sim->now - op->issued_ns) >= sim->node[op->node].config.write_timeout.ns;
+    op->was_behind_fault |= is_command(op) && is_overdue_before(sim, ended, op) &&
+                            sim->now - op->issued_ns >= sim->node[op->node].config.write_timeout.ns;
 }
 
-// progress-7. A command that has spent most of its timeout behind `ended` may be refused behind the next one.
+// progress-7. A command that has spent its whole timeout behind `ended` may get its refusal a moment later.
 void sim_progress_note_waiters(struct sim *sim, const struct sim_op *ended)
 {
     for (int c = 0; c < sim->clients.count; c++)
@@ -458,10 +457,21 @@ static unsigned connected(
     return found & nodes;
 }
 
+// progress-13. The coordinator needs the write quorum, and the node that has received the command cannot replace it.
+static bool has_able_voter(const struct sim *sim, const struct sim_op *op, unsigned nodes)
+{
+    for (int n = 0; n < sim->node_count; n++)
+        if ((voters_among(sim, op, nodes) >> n & 1) && has_quorum(sim, op, n))
+            return true;
+    return false;
+}
+
 // progress-13. An election can begin shortly before the command.
 static bool lacks_agreement(
     struct sim *sim, const struct sim_op *op, unsigned nodes, enum gr_err err)
 {
+    if (err == GR_ERR_QUORUM && is_command(op) && op->may_be_conditional)
+        return !has_able_voter(sim, op, nodes);
     // The error of an owner's store is reported in place of the missing majority (search-2).
     bool is_refusal = err == GR_ERR_STRICT_QUORUM || err == GR_ERR_READ_QUORUM ||
                       err == GR_ERR_STRICT_LOST || gr_err_info(err)->class == GR_CLASS_OURS;

@@ -52,7 +52,8 @@ static void on_write(struct sim *sim, int n, const struct gr_store_write *write)
         sim_oracle_fail(
             &sim->oracle, "node %d writes, and was told that its store takes nothing", n);
     struct sim_loss loss = {0};
-    if (write->owed != NULL && write->row_count > 0) // damage-1
+    if ((write->owed != NULL && write->row_count > 0) ||    // damage-1
+        (write->hint_remove && sim_runs_removed_node(sim))) // copies-4
         sim_loss_begin(sim, SIM_EXCUSED_DISK, &loss);
     sim_typed_writing(sim, write);
     if (write->voter != NULL && write->voter->state.is_restarting)

@@ -393,6 +393,41 @@ static void a_conditional_command_leaves_a_demoted_queue(void)
     trio_expect(B, "GET k", "aaa");
 }
 
+// route-10. A is demoted while the increment waits there.
+static void an_increment_leaves_a_locked_key_at_a_demoted_node(void)
+{
+    trio_hold_lock("k", true);
+    trio_slow(A, slow_syncs);
+    trio_expect(B, "SET other v", "OK");
+    trio_pass(1000);
+    trio_begin(B, "INCR k");
+    for (int turn = 0; turn < 300; turn++, trio_pass(10))
+        trio_expect(B2, "SET other v", "OK");
+    trio_expect(B, "", "1");
+    trio_hold_lock("k", false);
+}
+
+static int commands_to_a;
+
+static bool count_commands_to_a(
+    int /*from*/, int to, const struct gr_message *message, size_t /*bytes*/)
+{
+    commands_to_a += to == A && message->type == GR_MSG_COMMAND;
+    return false;
+}
+
+// route-10. B lacks a majority without A, so it refuses the term.
+static void an_increment_falls_back_at_a_healthy_node(void)
+{
+    trio_anew_with(2);
+    mutable_node(C)->peer[A].health.slowness = GR_SLOW_LINK;
+    mutable_node(C)->peer[A].health.score = gr_span_ms(SETTLE_MS);
+    trio_link(A, B, false);
+    commands_to_a = 0;
+    trio_watch(count_commands_to_a);
+    trio_check(trio_ask(C, "INCR k")[0] == '1' && commands_to_a == 0, "A gets no command");
+}
+
 // claim-9. From A, one of two equally slow links can seem to be the slower one.
 static void a_demoted_rival_may_not_decline(void)
 {
@@ -507,6 +542,10 @@ int main(void)
         {"a declined command insists", a_declined_command_insists, 2, {0}},
         {"an overdue node loses its locks", an_overdue_node_loses_its_locks, 2, {0}},
         {"a claim revokes an overdue lock", a_claim_revokes_an_overdue_lock, 2, {0}},
+        {"an increment leaves a locked key at a demoted node",
+            an_increment_leaves_a_locked_key_at_a_demoted_node, 2, {0}},
+        {"an increment falls back at a healthy node", an_increment_falls_back_at_a_healthy_node, 2,
+            {0}},
         {"a command leaves a demoted queue", a_command_leaves_a_demoted_queue, 2, {0}},
         {"a conditional command leaves a demoted queue",
             a_conditional_command_leaves_a_demoted_queue, 2, {0}},

@@ -430,6 +430,23 @@ static void keeps_a_term_in_each_site(void)
         trio_check(trio_reached(node, GR_PROBE_COMMAND_WITHOUT_TERM) == 0, "each site has a term");
 }
 
+// search-1. A is one site, and B and C are another.
+static void returns_to_its_site(void)
+{
+    trio_share_site(B, C);
+    for (int node = A; node < TRIO; node++) {
+        trio_config(node)->r = trio_config(node)->w = GR_QUORUM_LOCAL;
+        trio_restart(node);
+    }
+    trio_mend();
+    trio_low_space(A, true);
+    trio_expect(A, "GETDEL n", "nil");
+    trio_low_space(A, false);
+    far_messages = 0;
+    trio_watch(count_far_messages);
+    trio_check(trio_ask(A, "INCR n")[0] != '-' && far_messages == 0, "the other site is not asked");
+}
+
 // restart-3.
 static void restarts_by_itself(void)
 {
@@ -527,6 +544,7 @@ int main(void)
         {"a large commit is written key by key", writes_a_large_commit_by_key, 2, {0}},
         {"an agreed write meets W = 3", meets_a_higher_w, 2, {0}},
         {"each site has a term under w local", keeps_a_term_in_each_site, 2, {0}},
+        {"a command returns to its site", returns_to_its_site, 2, {0}},
         {"a partition restarts by itself", restarts_by_itself, 2, {0}},
         {"the commands of a hot key share a write", groups_the_commands_of_a_hot_key, 2, {0}},
         {"a large group is agreed unit by unit", agrees_on_each_unit_of_a_large_group, 2, {0}},

@@ -28,7 +28,8 @@
 //       that add no data, so that they stay serializable. A transaction goes there only if this node
 //       is full too, because fallback nodes could otherwise take its additions.
 //   route-10  A demoted voter comes after the healthy ones (health-3). If a command that it already has times out in
-//       its queue, the next voter gets the whole timeout.
+//       its queue, the next voter gets the whole timeout. Only a conditional command asks it for the term after
+//       another voter, once no election is under way or the command insists.
 //   route-11  A command first looks for the holder of its term (search.c). Only a merged one can then fall back to
 //       the first voter that takes it without a term, or to route-4. Under claims, every command does that.
 //   route-12  The lock request of a transaction that has failed gets no further time and no further coordinator. It
@@ -200,7 +201,11 @@ static int choose_next(
     // Another site has a term of its own (election-7).
     bool leaves_site = next != GR_ROUTE_ANY && command->mode == GR_MODE_ORDERED &&
                        node->config.w == GR_QUORUM_LOCAL && node->peer[next].far;
-    return leaves_site && route->search.has_hope ? GR_ROUTE_ANY : next;
+    bool has_hope = route->search.has_hope;
+    bool is_avoided = next != GR_ROUTE_ANY && route->tried_count > 0 && // route-10
+                      gr_health_is_demoted(node, (uint16_t)next) &&
+                      (!command->is_conditional || (has_hope && !command->insists));
+    return (leaves_site && has_hope) || is_avoided ? GR_ROUTE_ANY : next;
 }
 
 // route-7, route-10, route-11.
@@ -440,8 +445,8 @@ static bool is_too_slow(
 static bool is_stuck_at_demoted(
     const struct gr_node *node, const struct route *route, const struct gr_result *result)
 {
-    bool has_timed_out = result->err == GR_ERR_TIMEOUT ||
-                         (result->err == GR_ERR_KEY_LOCKED && route->command.is_conditional);
+    bool has_timed_out =
+        result->err == GR_ERR_TIMEOUT || (result->err == GR_ERR_KEY_LOCKED && seeks_term(route));
     return has_timed_out && gr_health_is_demoted(node, route->target) && !route->pinned &&
            !route->call.asker.timed;
 }

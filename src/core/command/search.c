@@ -1,7 +1,7 @@
 // Finds the holder of a term for a command that route.c sends.
 //
 //   search-1  The voters are tried in the order of route-1. A node that has taken a command after another one
-//       has refused it comes first for HINT_MS.
+//       has refused it comes first for HINT_MS, unless it has the term of another site.
 //   search-2  If all refuse, they are tried again after a pause. For a conditional command the search ends after
 //       write_timeout, or after failover_timeout if none was in an election, starting or stopping. A merged command
 //       falls back to a coordinator without a term: at once if none was in an election, and otherwise once it has
@@ -84,7 +84,8 @@ void gr_search_note_result(struct gr_node *node, const struct gr_search *search,
     const struct gr_command *command, uint16_t member, const struct gr_result *result)
 {
     struct gr_coordination *hint = search->refusals > 0 ? hint_of(node, command) : NULL;
-    if (hint == NULL || result->outcome == GR_INDETERMINATE)
+    bool leaves_site = node->config.w == GR_QUORUM_LOCAL && node->peer[member].far;
+    if (hint == NULL || leaves_site || result->outcome == GR_INDETERMINATE)
         return;
     hint->leader = member;
     hint->leads_until = gr_instant_after(node->now, gr_span_ms(HINT_MS));
