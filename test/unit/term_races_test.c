@@ -308,6 +308,27 @@ static void withdraws_after_promising_a_rival(void)
     trio_expect(A, "", "OK");
 }
 
+// election-2. C has promised a candidate that gave up, so the highest promise does not name A.
+static void waits_for_a_busy_coordinator(void)
+{
+    trio_expect(A, "GETDEL k", "nil");
+    struct gr_epoch epoch = voter_of(A, "k")->row.promised;
+    struct gr_ballot abandoned = {
+        .kind = GR_BALLOT_PREPARE, .epoch = {epoch.number + 1, trio_config(B)->run}};
+    trio_hold_lock("k", true);
+    receive(C, B,
+        (struct gr_message){.type = GR_MSG_BALLOT,
+            .id = 1,
+            .ballot = {.partition = partition_of("k"), .request = &abandoned}});
+    trio_pass(1);
+    gr_term_step_down(mutable_node(A), voter_of(A, "k")->term);
+    trio_begin(B, "SET {k}other b NX");
+    trio_pass(HALF_DELAY_MS);
+    trio_check(voter_of(A, "k")->row.promised.number == epoch.number, "A is not deposed");
+    trio_hold_lock("k", false);
+    trio_expect(B, "", "OK");
+}
+
 static bool is_voter(int node, const char *name)
 {
     uint64_t member = trio_node(A)->ring->member[node].id;
@@ -446,6 +467,46 @@ static void counts_only_the_agreed_writes_that_it_has_read(void)
     trio_check(has_read && agreed_base == 0, "the result does not claim the write that it lacks");
 }
 
+// execute-1. C has a hint for B, which answers late.
+static void awaits_a_majority_beside_a_hint(void)
+{
+    trio_anew_with(2);
+    trio_expect(A, "GETDEL k", "nil");
+    trio_cut(B);
+    trio_expect(A, "SET k 1", "OK");
+    trio_drop(GR_MSG_DELTA, true);
+    trio_heal();
+    trio_expect(A, "GETDEL {k}absent", "nil");
+    mutable_node(A)->config.read_timeout = gr_span_ms(3 * (int64_t)HALF_DELAY_MS);
+    trio_delay(B, true);
+    trio_expect(A, "MULTI", "OK");
+    trio_expect(A, "INCR k", "QUEUED");
+    trio_expect(A, "INCR {k}other", "QUEUED");
+    trio_begin(A, "EXEC");
+    trio_pass(TRIO_DELAY_MS + HALF_DELAY_MS);
+    trio_delay(B, false);
+    trio_drop(GR_MSG_DELTA, false);
+    trio_expect(A, "", "[2 1]");
+    struct gr_record stored = trio_stored(A, "k");
+    trio_check(gr_actor_is_strict(gr_record_winner(&stored)->dot.actor), "the block is agreed");
+}
+
+// put-8. The votes of B are lost, and it gives no dots.
+static void passes_a_write_that_lacks_its_majority(void)
+{
+    trio_anew_with(2);
+    trio_expect(B, "GETDEL k", "nil");
+    trio_drop(GR_MSG_VOTE, true);
+    trio_drop(GR_MSG_DRAW, true);
+    trio_begin(C, "SET k agreed NX");
+    trio_pass(1);
+    int64_t began_ms = trio_ms();
+    trio_expect(A, "SET k plain", "OK");
+    trio_check(
+        trio_ms() - began_ms < 4 * (int64_t)TRIO_DELAY_MS, "it does not wait for the term to end");
+    (void)trio_ask(C, "%s", "");
+}
+
 // spent-3. A replica whose clock is reset could otherwise pass the sum on without the mark.
 static void keeps_the_marked_shares_beside_a_sum(void)
 {
@@ -501,6 +562,10 @@ int main(void)
         {"corrupt rows give no first state", makes_no_first_state_from_corrupt_rows, 2, {0}},
         {"a read counts only the agreed writes that it has",
             counts_only_the_agreed_writes_that_it_has_read, 2, {0}},
+        {"a read awaits a majority beside a hint", awaits_a_majority_beside_a_hint, 2, {0}},
+        {"a plain write passes one that lacks its majority", passes_a_write_that_lacks_its_majority,
+            2, {0}},
+        {"a candidate waits for a busy coordinator", waits_for_a_busy_coordinator, 2, {0}},
         {"marked shares stay beside a sum", keeps_the_marked_shares_beside_a_sum, 2, {0}},
         {"a refusal names the missing majority", names_the_missing_majority, 2, {0}},
     };

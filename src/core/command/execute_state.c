@@ -125,6 +125,7 @@ struct gr_get_options gr_task_read_options(struct gr_node *node, const struct gr
     const struct gr_term *term = gr_task_is_confirmed(task) ? gr_task_term(node, task) : NULL;
     if (term == NULL)
         return options;
+    options.majority = gr_task_majority(node, task);
     options.stamp = gr_term_stamp_of(node, term);
     options.wants_agreed = !gr_term_is_covered(node, term, NULL);
     options.compares |= !options.anyhow; // execute_reply-3

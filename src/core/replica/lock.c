@@ -51,7 +51,8 @@ static bool must_wait(const struct gr_node *node, const struct gr_keyop *op)
     const struct gr_increment *count = op->draw.count;
     bool writes_here =
         op->kind == GR_KEYOP_PUT && (count != NULL ? count->add != GR_ADD_TICKET : op->call != 0);
-    return (is_agreeing || lock->exclusive) && GR_RULE(node, WRITE_UNLOCKED) &&
+    bool is_held = (is_agreeing && !op->passes_agreement) || (lock != NULL && lock->exclusive);
+    return is_held && GR_RULE(node, WRITE_UNLOCKED) &&
            (writes_here || op->kind == GR_KEYOP_TIDY || op->kind == GR_KEYOP_EXPIRE);
 }
 

@@ -218,6 +218,7 @@ struct gr_keyop {
     struct gr_draw draw;        // A PUT borrows what this points to for as long as it is wanted.
     struct gr_lock_owner owner; // A command belongs to this transaction.
     bool has_locks;             // The command's transaction has locks on other keys.
+    bool passes_agreement;      // put-8
     bool passes_locks;          // It reads a strict key (strict_request-2).
     bool wants_agreed;          // as in struct gr_msg_read
     gr_term_stamp stamp;        // that a peer's READ or DELTA has, or 0

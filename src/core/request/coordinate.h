@@ -38,7 +38,9 @@ struct gr_get_options {
     struct gr_span timeout;
     struct gr_get_sent sent;
     gr_term_stamp stamp; // This is 0 unless the answers should confirm a term (term-3).
-    bool wants_agreed;   // The result lists the agreed writes of the replicas (term-4).
+    uint8_t
+        majority; // If fewer owners have answered, the get waits a while for others (execute-1).
+    bool wants_agreed; // The result lists the agreed writes of the replicas (term-4).
     const struct gr_get_bound *bound; // This is NULL unless the get is a bounded read.
     // The remaining fields control how answers are combined (get_combine.c).
     bool coordinates; // A command will read this node's replica under the key's latch.
@@ -152,6 +154,7 @@ struct gr_put {
     uint16_t target;                // This owner was last asked for the dot.
     uint8_t tried, awaited;         // These positions were asked for the dot; these may yet answer.
     bool adopted;                   // Only this node may assign the dot (gr_put_adopt).
+    bool passes_agreement;          // put-8
     bool blocked;                   // This node was asked for the dot, and the key is locked.
     uint32_t resets;                // The reply waits for this many second writes (reset-2).
     struct gr_pending pending;      // This delays later commands' replies until the put's (lock-4).

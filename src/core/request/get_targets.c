@@ -497,9 +497,12 @@ void gr_get_note_mark(struct gr_get *get, uint16_t member, bool is_marked)
 bool gr_get_awaits_others(struct gr_node *node, struct gr_get *get)
 {
     gr_assert(!get->answered && !get->awaits_others);
-    struct gr_instant until = {GR_MIN(get->call.asker.waits_until.ns, get->call.deadline.ns)};
-    if ((get->unmarked & gr_get_positions(get, GR_GET_ANSWERED)) != 0 || get->bounded != NULL ||
-        gr_instant_reached(node->now, until))
+    uint8_t owners = gr_get_positions(get, GR_GET_ANSWERED);
+    struct gr_instant until = {(get->unmarked & owners) == 0 ? get->call.asker.waits_until.ns : 0};
+    if (get->voted != 0 && gr_need_bits(owners) < get->options.majority) // execute-1
+        until.ns = GR_MAX(until.ns, get->call.begun.ns + node->config.failover_timeout.ns);
+    until.ns = GR_MIN(until.ns, get->call.deadline.ns);
+    if (get->bounded != NULL || gr_instant_reached(node->now, until))
         return false;
     for (uint8_t i = 0; i < get->list.n; i++) {
         uint16_t owner = get->list.voter[i];

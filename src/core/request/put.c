@@ -20,7 +20,8 @@
 //   put-7  While all owners that were asked for the dot are silent, the other ways are tried again once per
 //       failover_timeout. Nodes may have become reachable since. After each timeout those owners are asked again.
 //   put-8  A put waits for the lock of its key on this node (lock-1) for at most failover_timeout.
-//       It then takes its dot from another owner, and merges as a concurrent write.
+//       It then takes its dot from another owner, and merges as a concurrent write. If none gives it one, it passes an
+//       agreed write of the key here, which may lack its majority for a long time.
 //   put-9  If neither the owners nor this node have disk space for a value, the put is rejected
 //       without asking fallback nodes. The client then learns the cause, and a certain outcome.
 //   put-10  A former owner that takes no more writes (holder-6) can still be a voter in its own list.
@@ -247,6 +248,7 @@ static enum gr_err draw_here(struct gr_node *node, struct gr_put *put)
     if (op == NULL)
         return GR_ERR_BUSY;
     take_over(put, op);
+    op->passes_agreement = put->passes_agreement;
     if (!gr_record_empty(&put->write.draft)) {
         struct gr_scope scope = gr_steps_scope(node, &op->arena, &put->write.draft); // folder-4
         op->scope = gr_scope_copy(&op->arena, &scope);
@@ -343,6 +345,20 @@ static bool is_absent(enum gr_err why)
            class == GR_CLASS_OURS || class == GR_CLASS_CORRUPTION;
 }
 
+// put-8. True: this node is asked once more, and the put may have been freed.
+static bool pass_agreement(struct gr_node *node, struct gr_put *put)
+{
+    int own = gr_preference_position(&put->list, node->config.self);
+    const struct gr_latch *latch = gr_latch_find(node, &put->key);
+    if (own < 0 || !(put->awaited >> own & 1) || put->passes_agreement || latch == NULL ||
+        !latch->is_agreeing || latch->lock != NULL)
+        return false;
+    put->passes_agreement = true;
+    put->target = node->config.self;
+    put->blocked = false;
+    return draw_here(node, put) == GR_OK;
+}
+
 // Whoever was asked last draws no dot: `why`. What would only be refused again elsewhere ends here.
 static void next_owner(struct gr_node *node, struct gr_put *put, enum gr_err why)
 {
@@ -367,6 +383,8 @@ static void next_owner(struct gr_node *node, struct gr_put *put, enum gr_err why
             gr_timer_set(&node->timers, &put->call.timer, late_at(node, put));
             return;
         }
+    if (!hopeless && pass_agreement(node, put))
+        return;
     enum gr_err err = hopeless || !is_absent(why) ? why : sign(node, put, why);
     if (err == GR_OK || (put->awaited != 0 && !hopeless))
         return;

@@ -314,6 +314,9 @@ static enum gr_err go_on_polling(struct gr_node *node, struct gr_term *term)
         await_busy(node, term);
     if (may_meet_claims(node) && awaits_rival(node, term))
         return GR_OK;
+    for (uint16_t m = 0; m < term->elector_count && GR_RULE(node, STRICT_UNANNOUNCED); m++)
+        if (term->elector[m].is_busy && is_awaited(node, term, m) && gr_health_is_awaited(node, m))
+            return GR_OK; // The highest promise may be that of a candidate which has given up.
     bool is_heard = coordinator >= 0 && term->elector[coordinator].has_answered;
     if (coordinator >= 0 && is_awaited(node, term, (uint16_t)coordinator) &&
         gr_health_is_awaited(node, (uint16_t)coordinator) && GR_RULE(node, STRICT_UNANNOUNCED))
