@@ -7,6 +7,7 @@ sim_sources = files(
     'clocks.c',
     'copies.c',
     'crowd.c',
+    'describe.c',
     'disk.c',
     'disk_load.c',
     'faults.c',

@@ -116,7 +116,7 @@ void sim_network_send(struct sim *sim, int from, const struct gr_effect *effect)
     sim->report->messages++;
     sim_progress_sent(sim, from, to, effect->message);
     if (sim->strict.on)
-        sim_strict_sent(sim, from, to, effect->message);
+        sim_strict_sent(sim, effect->message);
     if (effect->message->type == GR_MSG_FLOOR)
         sim_typed_spreads_floors(sim, from);
     sim_note(sim, gr_hash64(gr_writer_bytes(&writer), (uint64_t)to));
@@ -134,6 +134,7 @@ void sim_network_send(struct sim *sim, int from, const struct gr_effect *effect)
         copies == 0   ? ": lost"
         : copies == 2 ? ": twice"
                       : "");
+    sim_describe_message(sim, effect->message);
     for (int i = 0; i < copies; i++) {
         // The second copy has a fate of its own.
         int64_t delay = delay_of(sim, from, to, n + (uint64_t)i * (1ull << 32)) +

@@ -14,6 +14,17 @@ void sim_oracle_synced(struct sim_oracle *oracle, int node, uint64_t number)
     }
 }
 
+// The crashed node may have been the only one that had learned of a replacement again.
+void sim_oracle_forget_again(struct sim_oracle *oracle)
+{
+    for (struct sim_op *op = oracle->op; op < oracle->op + oracle->count; op++) {
+        bool is_forgotten = op->was_forgotten;
+        for (int node = 0; node < sim_node_count(oracle->sim) && is_forgotten; node++)
+            is_forgotten = !sim_replaced(oracle->sim, node, op);
+        op->forgotten |= is_forgotten;
+    }
+}
+
 void sim_oracle_crashed(struct sim_oracle *oracle, int node, uint64_t number)
 {
     sim_oracle_synced(oracle, node, number);
@@ -62,6 +73,7 @@ void sim_oracle_loses(struct sim_oracle *oracle, int node, int key, bool votes)
             known |= holder && (op->holds >> m & 1) && sim_replaced(oracle->sim, m, op);
         }
         op->forgotten |= !known && sim_replaced(oracle->sim, node, op);
+        op->was_forgotten |= op->forgotten;
         if (op->excused)
             continue;
         op->unmet |= !given;

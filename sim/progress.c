@@ -64,9 +64,9 @@ static int needed(const struct sim_op *op)
     return GR_MAX(op->by_site != 0 ? 0 : op->w, op->dw);
 }
 
-static unsigned listed_now(const struct sim *sim, const struct sim_op *op)
+unsigned sim_voters_at(const struct sim *sim, int node, uint32_t partition)
 {
-    struct gr_preference list = gr_node_voters(sim->node[op->node].node, op->partition);
+    struct gr_preference list = gr_node_voters(sim->node[node].node, partition);
     unsigned listed = 0;
     for (int i = 0; i < list.n; i++)
         listed |= (list.held >> i & 1u) << list.voter[i];
@@ -82,7 +82,7 @@ void sim_progress_begin(struct sim *sim, struct sim_op *op)
     op->holders = sim_holders(sim, op->partition);
     for (int n = 0; n < sim->node_count; n++)
         op->voters |= (unsigned)votes(sim, n, op) << n;
-    op->listed |= listed_now(sim, op);
+    op->listed |= sim_voters_at(sim, op->node, op->partition);
     op->reported = sim_has_all_reports(sim, op->node);
     op->could_agree = is_command(op) && sim_strict_can_serve(sim, op->voters, op->partition);
 }
@@ -357,7 +357,7 @@ static bool has_listed_quorum(const struct sim *sim, const struct sim_op *op, un
 {
     unsigned voters = voters_among(sim, op, nodes) & op->listed;
     if (op->kind == SIM_SET) // After a read, its put takes the list again (update-1).
-        voters &= listed_now(sim, op);
+        voters &= sim_voters_at(sim, op->node, op->partition);
     int listed = __builtin_popcount(voters);
     return !is_command(op) && op->by_site == 0 && op->freshness != GR_FRESH_STRICT &&
            listed >= (op->kind == SIM_GET ? op->r : needed(op));

@@ -106,9 +106,12 @@ void sim_audit_replicas(struct sim *sim)
         sim_run_until(sim, sim->now + LOOK_EVERY_MS * (int64_t)MS);
         what = first_difference(sim, &a, &b, &partition);
     }
-    if (what != NULL)
+    if (what != NULL) {
+        sim_describe_replica(sim, a, partition);
+        sim_describe_replica(sim, b, partition);
         sim_oracle_fail(&sim->oracle, "all is quiet, and nodes %d and %d %s partition %u", a, b,
             what, partition);
+    }
     for (int n = 0; n < sim->node_count; n++)
         for (uint32_t p = 0; p < sim->ring.partitions && !sim->oracle.failed; p++)
             if (is_source(sim, n, p))

@@ -110,6 +110,7 @@ struct sim_op {
     bool unmet;             // a disk lost it that nobody known to hold it gives it back to
     bool excused;           // no disk holds it for certain any more
     bool forgotten;         // that it was replaced: no disk holds this any more
+    bool was_forgotten;     // at some time
     struct gr_dot dot;      // drawn for it, or its token, or counter 0
     struct gr_context sent; // of a put or a delete: its client's context
     bool blind;             // replaces what a node knew whose record had silently vanished
@@ -180,6 +181,8 @@ void sim_oracle_kept(
 // The disk of a node has its writes up to `number`; or it has crashed and lost those behind it.
 void sim_oracle_synced(struct sim_oracle *oracle, int node, uint64_t number);
 void sim_oracle_crashed(struct sim_oracle *oracle, int node, uint64_t number);
+// After a crash has dropped the unsynced writes of a disk.
+void sim_oracle_forget_again(struct sim_oracle *oracle);
 // A client was answered.
 // The get may have been answered in a batch, whose results have no context (get_batch-4).
 static inline bool sim_oracle_is_batched(const struct sim_op *op, const struct gr_result *result)
@@ -334,6 +337,8 @@ void sim_staleness_audit(struct sim *sim);
 // ---- progress: promise 1 ---------------------------------------------------------------------
 
 // A request begins.
+// The voters that this running node counts, a bit each.
+unsigned sim_voters_at(const struct sim *sim, int node, uint32_t partition);
 void sim_progress_begin(struct sim *sim, struct sim_op *op);
 // A node sends the message to another; a node has taken a step.
 void sim_progress_sent(struct sim *sim, int from, int to, const struct gr_message *message);

@@ -92,7 +92,8 @@ struct sim_strict_op {
     uint64_t proposed;
     uint64_t grouped; // solo-3: its place among the steps that wait for their group's write, or 0
     int64_t began_ns, ended_ns; // the latter is 0 while it is open
-    bool had_old_ring;          // its node, when it ended
+    bool had_old_voters;        // some node, when it ended
+    bool is_probe;              // sim_strict_probe
     unsigned harmed;            // as in its partition, when it ended
 };
 
@@ -232,7 +233,7 @@ void sim_strict_check_history(struct sim *sim);
 
 // strict_voters.c
 void sim_strict_writing(struct sim *sim, int node, const struct gr_store_write *write);
-void sim_strict_sent(struct sim *sim, int from, int to, const struct gr_message *message);
+void sim_strict_sent(struct sim *sim, const struct gr_message *message);
 // Those nodes can be half of a partition's replicas.
 bool sim_strict_has_lost_half(const struct sim *sim, unsigned harmed);
 // Fails the run unless faults explain why the node refuses the partition.

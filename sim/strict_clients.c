@@ -401,7 +401,7 @@ const struct sim_strict_op *sim_strict_probe(
     struct sim *sim, int node, int tag, int key, bool writes)
 {
     struct sim_strict *strict = &sim->strict;
-    struct sim_strict_op op = {.node = node, .tag = tag, .count = 1};
+    struct sim_strict_op op = {.node = node, .tag = tag, .count = 1, .is_probe = true};
     op.step[0] = draw_read(strict, key, writes ? SIM_STRICT_NUMBER : draw_kind(strict, tag, key));
     op.step[0].op = writes ? GR_OP_UPDATE : GR_OP_GET;
     op.step[0].want_old = writes && strict->is_conditional;
@@ -458,10 +458,23 @@ static void keep_reply(struct sim_strict_step *step, const struct gr_result *res
         keep_items(step, result);
 }
 
+// That node has an outdated ring, or a running holder counts other voters than it does.
+static bool has_old_voters(const struct sim *sim, int node, uint32_t partition)
+{
+    if (sim->node[node].ring != sim->latest || sim->node[node].node == NULL)
+        return true;
+    unsigned holders = sim_holders(sim, partition), own = sim_voters_at(sim, node, partition);
+    for (int n = 0; n < sim->node_count; n++)
+        if ((holders >> n & 1) && sim->node[n].node != NULL &&
+            sim_voters_at(sim, n, partition) != own)
+            return true;
+    return false;
+}
+
 static void end(struct sim *sim, struct sim_strict_op *op)
 {
     op->ended_ns = sim->now;
-    op->had_old_ring = sim->node[op->node].ring != sim->latest;
+    op->had_old_voters = has_old_voters(sim, op->node, sim->strict.tag[op->tag].partition);
     op->harmed = sim->strict.partition[sim->strict.tag[op->tag].partition].harmed;
     sim->strict.open--;
     sim->lost_any |= op->outcome != GR_DONE && op->tag >= sim->strict.tags;

@@ -14,8 +14,9 @@
 //       conditional write, and no rejected one.
 //
 // Rules 4 and 5 rest on two majorities that overlap, so one lost or corrupt replica excuses them. So does a
-// majority under an outdated ring, whose write arrives with the next exchange. The others are
-// excused after the loss of half of the replicas. Only runs with `durability = commit` have these keys.
+// majority while the holders count different voters, during a change of the ring. Its write arrives with the next
+// exchange. The others are excused after the loss of half of the replicas. Only runs with `durability = commit` have
+// these keys.
 #include "sim/world.h"
 
 enum { COUNTER, TOKEN, REGISTER };
@@ -100,7 +101,7 @@ static bool has_majority(const struct sim *sim, const struct sim_strict_op *op)
     int n_most = 0;
     for (int i = 0; i < sim->ring_count; i++)
         n_most = GR_MAX(n_most, sim->rings[i].ring.n);
-    return op->outcome == GR_DONE && !op->had_old_ring && 2 * last_step(op)->primaries > n_most;
+    return op->outcome == GR_DONE && !op->had_old_voters && 2 * last_step(op)->primaries > n_most;
 }
 
 static int times_in(uint64_t total, const struct sim_strict_op *increment)

@@ -52,13 +52,8 @@ static void check_record(struct sim *sim, const struct gr_key *key, const struct
         check_dot(sim, key, &all.at->dot, &all);
 }
 
-void sim_strict_sent(struct sim *sim, int from, int to, const struct gr_message *message)
+void sim_strict_sent(struct sim *sim, const struct gr_message *message)
 {
-    static const char *const kinds[] = {"poll", "prepare", "propose", "confirm", "accept-loss"};
-    if (message->type == GR_MSG_BALLOT)
-        sim_tell(sim, "node %d asks node %d in partition %u: %s, epoch %llu", from, to,
-            message->ballot.partition, kinds[message->ballot.request->kind],
-            (unsigned long long)message->ballot.request->epoch.number);
     sim->strict.ballots += message->type == GR_MSG_BALLOT;
     if (message->type == GR_MSG_DELTA)
         check_dot(sim, &message->key, &message->delta.dot, NULL);

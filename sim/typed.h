@@ -144,7 +144,7 @@ void sim_typed_loss_begin(struct sim *sim, struct sim_loss *loss);
 void sim_typed_loss_end(struct sim *sim, struct sim_loss *loss);
 // Excuses that command if only corrupt replicas have acknowledged it.
 void sim_typed_acknowledged(struct sim *sim, int number);
-bool sim_runs_removed_node(const struct sim *sim);
+bool sim_runs_removed_node(const struct sim *sim, uint64_t member); // an id, or 0 for any
 // A row of that key goes or rots at a node: so does one of each typed key in its partition.
 void sim_typed_ruin(
     struct sim *sim, int node, const struct gr_key *beside, const struct sim_action *action);

@@ -135,11 +135,12 @@ struct sim_typed_set sim_typed_on_disks(struct sim *sim, enum sim_typed_key key)
     return there;
 }
 
-bool sim_runs_removed_node(const struct sim *sim)
+bool sim_runs_removed_node(const struct sim *sim, uint64_t member)
 {
     for (int n = 0; n < sim->node_count; n++)
         if (sim->node[n].node != NULL && sim->node[n].was_removed &&
-            !(sim->rings[sim->latest].members >> n & 1))
+            !(sim->rings[sim->latest].members >> n & 1) &&
+            (member == 0 || sim->ring.member[n].id == member))
             return true;
     return false;
 }
@@ -154,7 +155,7 @@ void sim_typed_acknowledged(struct sim *sim, int number)
     struct gr_arena arena = {0};
     struct sim_copies copies = read_copies(sim, op->key, &arena);
     bool is_corrupt = copies.unreadable || typed->unreadable_at[op->key] >= op->began;
-    if (is_corrupt || sim_runs_removed_node(sim)) {
+    if (is_corrupt || sim_runs_removed_node(sim, 0)) {
         const struct gr_record *sound = is_corrupt ? &copies.replicas : &copies.all;
         struct sim_typed_set there = sim_typed_decode(typed, op->key, sound);
         if (sim_typed_adds(op))

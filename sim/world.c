@@ -52,8 +52,10 @@ static void on_write(struct sim *sim, int n, const struct gr_store_write *write)
         sim_oracle_fail(
             &sim->oracle, "node %d writes, and was told that its store takes nothing", n);
     struct sim_loss loss = {0};
-    if ((write->owed != NULL && write->row_count > 0) ||    // damage-1
-        (write->hint_remove && sim_runs_removed_node(sim))) // copies-4
+    bool loses_hint = false;
+    for (uint32_t i = 0; i < write->hint_count && write->hint_remove; i++)
+        loses_hint |= sim_runs_removed_node(sim, write->hint[i].owner); // copies-4
+    if (loses_hint || (write->owed != NULL && write->row_count > 0))    // damage-1
         sim_loss_begin(sim, SIM_EXCUSED_DISK, &loss);
     sim_typed_writing(sim, write);
     if (write->voter != NULL && write->voter->state.is_restarting)
@@ -69,6 +71,7 @@ static void on_write(struct sim *sim, int n, const struct gr_store_write *write)
     sim_writers_write(sim, write, true);
     sim_loss_end(sim, &loss);
     sim_typed_trace(sim, n, &write->key);
+    sim_describe_write(sim, n, write);
     if (write->owed_changed && write->owed == NULL)
         sim_oracle_whole(&sim->oracle, n, write->partition);
     for (uint32_t i = 0; i < write->hint_count && !write->hint_remove; i++)
@@ -347,6 +350,7 @@ void sim_crash(struct sim *sim, int n)
     if (kept < unsynced)
         sim_loss_begin(sim, SIM_EXCUSED_CRASH, &loss);
     sim_disk_crash(&host->disk, host->disk.synced + kept);
+    sim_oracle_forget_again(&sim->oracle);
     sim_loss_end(sim, &loss);
     sim_typed_crashed(sim, n);
     sim_strict_crashed(sim, n);

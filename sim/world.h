@@ -371,6 +371,11 @@ struct sim_event *sim_pop(struct sim *sim);
 // The node continues now, with the events that have waited for it.
 void sim_end_pause(struct sim *sim, int node);
 
+// describe.c
+void sim_describe_write(const struct sim *sim, int node, const struct gr_store_write *write);
+void sim_describe_replica(struct sim *sim, int node, uint32_t partition);
+void sim_describe_message(const struct sim *sim, const struct gr_message *message);
+
 // network.c
 void sim_network_send(struct sim *sim, int from, const struct gr_effect *effect);
 void sim_network_deliver(struct sim *sim, struct sim_event *event);
