@@ -1,4 +1,5 @@
 // Tests of faults and rare timing during operations on large keys, on three nodes with tiny pages and batches.
+#include "core/inside.h"
 #include "store/store.h"
 #include "test/unit/large_keys.h"
 
@@ -58,6 +59,48 @@ static void hashes_are_equal_behind_a_gap(void)
     trio_mend();
     trio_everywhere("ZRANGE z 0 -1", "[a b unseen]");
     trio_check(gr_sum_equal(trio_sum(A), trio_sum(B)), "the replicas have equal hashes");
+}
+
+// leftover-1. The write takes several steps, also at the replicas whose key has no pages.
+static void hashes_are_equal_after_a_wide_write(void)
+{
+    for (int node = A; node < TRIO; node++)
+        trio_config(node)->batch_elements = BATCH;
+    trio_config(B)->page_rows = 1;
+    trio_config(B)->inline_bytes_max = 0;
+    restart_all();
+    trio_leave_gap(A, "{z}other");
+    trio_expect(A, "ZADD z 1 a 2 b 3 c", "3");
+    trio_mend();
+    trio_expect(A, "MULTI", "OK");
+    queue(A, "DEL z");
+    queue(A, "ZADD z 1 d 2 e 3 f 4 g 5 h 6 i 7 j 8 k 9 l");
+    trio_expect(A, "EXEC", "[1 9]");
+    trio_mend();
+    trio_check(gr_sum_equal(trio_sum(A), trio_sum(B)) && gr_sum_equal(trio_sum(C), trio_sum(B)),
+        "the replicas have equal hashes");
+}
+
+// B's record has a context that its clock implies, because its sweep has not come yet.
+static void strips_the_context_of_a_copy(void)
+{
+    trio_anew_with(2);
+    trio_drop(GR_MSG_DELTA, true);
+    trio_expect(A, "SET {k}missed 1", "OK");
+    trio_drop(GR_MSG_DELTA, false);
+    trio_expect(A, "SET k 1", "OK");
+    struct gr_node *node = (struct gr_node *)trio_node(B);
+    for (uint32_t p = 0; p < node->ring->partitions; p++)
+        node->partition[p].awaited_count = 0;
+    trio_mend();
+    trio_ring("B", "ABC");
+    trio_mend();
+    struct gr_record stored = trio_stored(B, "k");
+    trio_check(!gr_context_empty(&stored.context), "B has the context");
+    trio_ring("C", "ABC");
+    trio_mend();
+    stored = trio_stored(C, "k");
+    trio_check(stored.count == 1 && gr_context_empty(&stored.context), "C has stripped it");
 }
 
 // get-6. B is ahead, shows the elements and fails before it sends their values. A and C have sent theirs.
@@ -253,6 +296,9 @@ int main(void)
         {"a block names a removed member again", names_a_removed_member_again, 2, {0}},
         {"a clear scans few pages behind a gap", clears_few_pages_behind_a_gap, 1, {0}},
         {"equal replicas have equal hashes behind a gap", hashes_are_equal_behind_a_gap, 1, {0}},
+        {"equal replicas have equal hashes after a wide write", hashes_are_equal_after_a_wide_write,
+            1, {0}},
+        {"a new owner strips the context of a copy", strips_the_context_of_a_copy, 1, {0}},
         {"a read survives the loss of the replica that is ahead", reads_without_a_lost_leader, 1,
             {0}},
         {"repair meets a corrupt page", repairs_a_corrupt_page, 1, {0}},

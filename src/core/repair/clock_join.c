@@ -20,8 +20,6 @@ void gr_clock_join_learn(
     gr_clock_join(&p->clock, seen);
     gr_watch_on_learned(p);
     gr_assert(gr_clock_includes(&p->clock, seen));
-    if (p->awaited_count > 0)
-        gr_leftover_soon(node, p);
     p->hashed = false;
     for (uint32_t i = 0; i < seen->count; i++) {
         row[count] = gr_clock_row(&p->clock, seen->row[i].actor);
@@ -30,6 +28,8 @@ void gr_clock_join_learn(
     struct gr_store_write write = gr_holder_row(node, partition, row, count);
     if (copies > 0)
         gr_copy_bring(node, x, &write);
+    if (p->awaited_count > 0) // The copies can have contexts too.
+        gr_leftover_soon(node, p);
     if (gr_clock_includes(&p->clock, &p->staged))
         gr_staged_clear(p, &write); // staged_copy-4
     gr_node_emit(node, &(struct gr_effect){.type = GR_EFFECT_WRITE, .write = &write});

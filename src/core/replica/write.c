@@ -161,7 +161,6 @@ static struct gr_record update_pages(struct gr_node *node, struct gr_keyop *op,
     *pages = *stored->folder->pages;
     gr_pages_take(pages, &op->key, stored);
     gr_pages_add(pages, &op->key, after);
-    gr_leftover_note_context(node, &node->partition[op->partition], stored, after);
     if (op->kind == GR_KEYOP_CLEAR && op->step == GR_STEP_HEAD)
         pages->floors = op->floors; // steps-3
     struct gr_record record = with_rows(node, stored, after, GR_ROWS_PAGED);
@@ -339,6 +338,7 @@ void gr_write_emit(struct gr_node *node, struct gr_keyop *op, const struct gr_re
     struct gr_key_count counted = gr_keyspace_change(&node->scratch, op->key.bucket, before, after);
     gr_tally_written(node, op, before, after, hash_before(node, op, before),
         gone ? (struct gr_sum){0} : gr_tally_hash(node, &op->key, after), &counted);
+    gr_leftover_note_context(node, p, stored, after);
     struct gr_record record = lay_out(node, op, stored, before, after);
     struct gr_store_write write = {
         .number = node->writes,
