@@ -303,6 +303,7 @@ struct gr_node {
     struct gr_timers timers;
     uint32_t called; // chapters, by the kind of their timer, a bit each
     bool begun;      // what was loaded has been looked at
+    struct gr_instant started_at;
     struct gr_throttle throttle;
     struct gr_cleanup cleanup[GR_CLEANUP_KINDS];
     struct gr_wall expiry_from; // expire_scan-7

@@ -212,6 +212,7 @@ static void begin(struct gr_node *node)
     if (node->begun || node->store != GR_OK)
         return;
     node->begun = true;
+    node->started_at = node->now;
     gr_holder_count(node);
     for (uint32_t p = 0; p < node->ring->partitions; p++)
         gr_board_judge(node, p);

@@ -111,6 +111,7 @@ unit_tests = [
     ['terms', trio_dep],
     ['term_changes', trio_dep],
     ['term_races', trio_dep],
+    ['term_rivals', trio_dep],
     ['token_failures', trio_dep],
     ['term_failures', trio_dep],
     ['tokens', trio_dep],

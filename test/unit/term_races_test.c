@@ -2,25 +2,9 @@
 #include <string.h>
 
 #include "core/request/coordinate.h"
-#include "core/strict/term.h"
-#include "test/trio_inside.h"
+#include "test/trio_terms.h"
 
 enum { HALF_DELAY_MS = TRIO_DELAY_MS / 2, UPKEEP_MS = 5000 };
-
-static struct gr_node *mutable_node(int node)
-{
-    return (struct gr_node *)trio_node(node);
-}
-
-static uint32_t partition_of(const char *name)
-{
-    return gr_ring_partition(trio_node(A)->ring, gr_key_slot(gr_bytes_text(name)));
-}
-
-static struct gr_strict_partition *voter_of(int node, const char *name)
-{
-    return gr_strict_of(mutable_node(node), partition_of(name));
-}
 
 // Only `node` sees its link to `peer` break and return.
 static void flap_link(int node, int peer)
@@ -30,29 +14,6 @@ static void flap_link(int node, int peer)
                              .peer = (uint16_t)peer,
                              .up = up,
                              .run = trio_config(peer)->run});
-}
-
-static void receive(int node, int from, struct gr_message message)
-{
-    message.to = trio_config(node)->run;
-    message.run = trio_config(from)->run;
-    message.sequence = ++mutable_node(from)->peer[node].sequence;
-    trio_event(node,
-        (struct gr_event){.type = GR_EVENT_MESSAGE, .peer = (uint16_t)from, .message = &message});
-}
-
-static enum gr_message_type delayed_type;
-
-static bool delay_type_to_a(
-    int /*from*/, int to, const struct gr_message *message, size_t /*bytes*/)
-{
-    return to == A && message->type == delayed_type;
-}
-
-static void delay_to_a(enum gr_message_type type)
-{
-    delayed_type = type;
-    trio_watch(delay_type_to_a);
 }
 
 // ---- lock requests -----------------------------------------------------------------------------
@@ -195,7 +156,7 @@ static void yields_despite_a_slow_put(void)
 static void yields_despite_its_slow_replica(void)
 {
     trio_expect(A, "GETDEL k", "nil");
-    delay_to_a(GR_MSG_VOTE);
+    delay_votes_to_a();
     trio_begin(A, "SET k a NX");
     trio_pass(HALF_DELAY_MS);
     int64_t timeout_ms = trio_config(A)->write_timeout.ns / 1'000'000;
@@ -280,18 +241,12 @@ static void agrees_after_n_has_grown(void)
 
 // ---- elections and voters ----------------------------------------------------------------------
 
-static bool prepares(int node, const char *name)
-{
-    const struct gr_term *term = voter_of(node, name)->term;
-    return term != NULL && term->stage == GR_TERM_PREPARES;
-}
-
 // election-1. The promises that it has collected are void.
 static void withdraws_after_promising_a_rival(void)
 {
     trio_expect(A, "GETDEL k", "nil");
     trio_restart(A);
-    delay_to_a(GR_MSG_VOTE);
+    delay_votes_to_a();
     trio_begin(A, "SET k a NX");
     for (int ms = 0; ms < UPKEEP_MS && !prepares(A, "k"); ms++)
         trio_pass(1);
@@ -299,10 +254,7 @@ static void withdraws_after_promising_a_rival(void)
     const struct gr_strict_partition *at = voter_of(A, "k");
     struct gr_ballot rival = {
         .kind = GR_BALLOT_PREPARE, .epoch = {at->row.promised.number + 1, trio_config(B)->run}};
-    receive(A, B,
-        (struct gr_message){.type = GR_MSG_BALLOT,
-            .id = 1,
-            .ballot = {.partition = partition_of("k"), .request = &rival}});
+    receive_ballot(A, B, "k", rival);
     trio_pass(HALF_DELAY_MS);
     trio_check(!prepares(A, "k"), "A has given that epoch up");
     trio_expect(A, "", "OK");
@@ -316,10 +268,7 @@ static void waits_for_a_busy_coordinator(void)
     struct gr_ballot abandoned = {
         .kind = GR_BALLOT_PREPARE, .epoch = {epoch.number + 1, trio_config(B)->run}};
     trio_hold_lock("k", true);
-    receive(C, B,
-        (struct gr_message){.type = GR_MSG_BALLOT,
-            .id = 1,
-            .ballot = {.partition = partition_of("k"), .request = &abandoned}});
+    receive_ballot(C, B, "k", abandoned);
     trio_pass(1);
     gr_term_step_down(mutable_node(A), voter_of(A, "k")->term);
     trio_begin(B, "SET {k}other b NX");
@@ -419,6 +368,23 @@ static void makes_no_first_state_from_corrupt_rows(void)
     trio_mend();
     trio_expect(A, "SET k a NX", "OK");
     trio_check(voter_of(A, "k")->row.state.last > UINT32_MAX, "no number is used again");
+}
+
+// damage-8. The partition has had no agreed write whose loss it could notice.
+static void refuses_after_losing_a_value_from_before_the_pattern(void)
+{
+    trio_anew_with(1);
+    trio_expect(A, "SET k a", "OK");
+    trio_strict("k");
+    trio_expect(A, "GET k", "a");
+    struct gr_key key = gr_key_make(gr_bytes_text(GR_BUCKET_FIRST), gr_bytes_text("k"));
+    trio_check(sim_disk_rot(&trio.host[A].disk, &key, 1), "the record is corrupt");
+    trio_restart(A);
+    trio_mend();
+    trio_expect(A, "GET k", "-TRYAGAIN");
+    trio_event(A, (struct gr_event){.type = GR_EVENT_ACCEPT_LOSS});
+    trio_mend();
+    trio_expect(A, "GET k", "nil");
 }
 
 // ---- reads and sums ----------------------------------------------------------------------------
@@ -560,6 +526,8 @@ int main(void)
             {0}},
         {"a former owner expects no writes", expects_no_writes_at_a_former_owner, 2, {0}},
         {"corrupt rows give no first state", makes_no_first_state_from_corrupt_rows, 2, {0}},
+        {"a strict key is refused after the loss of its only copy",
+            refuses_after_losing_a_value_from_before_the_pattern, 1, {0}},
         {"a read counts only the agreed writes that it has",
             counts_only_the_agreed_writes_that_it_has_read, 2, {0}},
         {"a read awaits a majority beside a hint", awaits_a_majority_beside_a_hint, 2, {0}},

@@ -33,12 +33,20 @@ void gr_task_finish(struct gr_node *node, struct gr_task *task, struct gr_result
     gr_call_free(node, &task->call);
 }
 
+// search-4.
+static bool has_met_handover(struct gr_node *node, const struct gr_task *task)
+{
+    return task->state == GR_TASK_QUEUED ||
+           (task->command.insists &&
+               gr_term_is_yielding(node, task->partition, gr_task_use(node, task)));
+}
+
 void gr_task_refuse(struct gr_node *node, struct gr_task *task, enum gr_err err)
 {
     gr_task_finish(node, task,
         &(struct gr_result){.outcome = GR_REJECTED,
             .err = err,
-            .reached = err == GR_ERR_NOT_COORDINATOR && task->state == GR_TASK_QUEUED, // search-4
+            .reached = err == GR_ERR_NOT_COORDINATOR && has_met_handover(node, task),
             .now = node->wall});
 }
 

@@ -26,7 +26,8 @@
 //       A request for a new lock may be queued, so it is repeated only when its own timeout is extended (call-1).
 //   route-9  If all reachable owners are out of disk space, the first one still coordinates the commands
 //       that add no data, so that they stay serializable. A transaction goes there only if this node
-//       is full too, because fallback nodes could otherwise take its additions.
+//       is full too, because fallback nodes could otherwise take its additions. A conditional command first waits
+//       for an election, which an owner with space may win.
 //   route-10  A demoted voter comes after the healthy ones (health-3). If a command that it already has times out in
 //       its queue, the next voter gets the whole timeout. Only a conditional command asks it for the term after
 //       another voter, once no election is under way or the command insists.
@@ -170,6 +171,12 @@ static bool suits_full_owner(const struct gr_node *node, const struct gr_command
                                                  : !gr_decide_only_adds(&command->request)));
 }
 
+// route-9, route-10.
+static bool awaits_election(const struct route *route)
+{
+    return route->command.is_conditional && route->search.has_hope && !route->command.insists;
+}
+
 static bool seeks_term(const struct route *route)
 {
     return route->command.mode >= GR_MODE_ORDERED;
@@ -201,11 +208,10 @@ static int choose_next(
     // Another site has a term of its own (election-7).
     bool leaves_site = next != GR_ROUTE_ANY && command->mode == GR_MODE_ORDERED &&
                        node->config.w == GR_QUORUM_LOCAL && node->peer[next].far;
-    bool has_hope = route->search.has_hope;
     bool is_avoided = next != GR_ROUTE_ANY && route->tried_count > 0 && // route-10
                       gr_health_is_demoted(node, (uint16_t)next) &&
-                      (!command->is_conditional || (has_hope && !command->insists));
-    return (leaves_site && has_hope) || is_avoided ? GR_ROUTE_ANY : next;
+                      (!command->is_conditional || awaits_election(route));
+    return (leaves_site && route->search.has_hope) || is_avoided ? GR_ROUTE_ANY : next;
 }
 
 // route-7, route-10, route-11.
@@ -265,7 +271,7 @@ static void next_target(struct gr_node *node, struct route *route)
         route->tried_count = 0;
         next = choose_next(node, route, &list);
     }
-    if (next == GR_ROUTE_ANY && !route->command.accepts_full &&
+    if (next == GR_ROUTE_ANY && !route->command.accepts_full && !awaits_election(route) &&
         suits_full_owner(node, &route->command)) {
         route->command.accepts_full = true;
         route->tried_count = 0;

@@ -8,8 +8,9 @@
 //       insisted in vain. It does not fall back just after this node has paused.
 //   search-3  A sender needs to replace a coordinator that it avoids or that has failed the command. It can use any
 //       other, and only prefers its first choice. It insists after two times failover_timeout (election-3).
-//   search-4  These times begin again when a coordinator has queued the command, and its term has ended. The
-//       commands of a busy key would otherwise depose each new coordinator.
+//   search-4  These times begin again when a coordinator has queued the command, and its term has ended. They also
+//       do when an insisting command finds that the coordinator is yielding. The commands of a busy key would
+//       otherwise depose each new coordinator.
 //
 // Owns: the hints, in struct gr_coordination.
 #include "core/command/command.h"

@@ -27,8 +27,9 @@
 //   damage-7  That scrub cannot detect the loss of a record that was written after the clock was reset.
 //       The clock is therefore reset again when the scrub ends.
 //   damage-8  The only replica of a partition gets its old clock back, because no exchange will refill it. The strict
-//       dots stay out, so that the partition refuses strict keys (restart-1). A salvaged store needs nothing back,
-//       because its records have their own contexts.
+//       dots stay out, so that the partition refuses strict keys (restart-1). Its voter row gets a new id for the same
+//       reason, because a strict key can have an older value. A salvaged store needs nothing back, because its records
+//       have their own contexts.
 //
 //   sound --row unreadable, sums differ, a peer shows what was lost here--> owed, clock empty
 //     ^                                                                 | scrub, exchanges
@@ -38,6 +39,8 @@
 #include "core/replica/replica.h"
 
 #include <string.h>
+
+#include "core/strict/strict.h"
 
 // `found` is a value in the reply of GR.REPAIR STATUS, so it must stay as it was released.
 static const struct {
@@ -229,8 +232,10 @@ static void try_to_pay(struct gr_node *node, uint32_t partition)
                     !gr_source_lacks(node, partition) &&
                     !gr_clock_includes(&p->clock, &damage->owed);
     bool is_salvaged = gr_clock_has(&damage->owed, &GR_SALVAGE_DOT);
-    if (is_alone && !is_salvaged)
+    if (is_alone && !is_salvaged) {
+        gr_upkeep_on_loss(node, partition);
         restore_clock(node, partition);
+    }
     free_damage(node, p);
     p->hashed = false;
     emit(node, partition, NULL, 0);

@@ -21,7 +21,7 @@
 // Owns: nothing.
 #include "core/strict/term.h"
 
-enum { BUSY_MS = 2, LOOK_MS = 20, SWITCHOVER_MS = 30000 };
+enum { BUSY_MS = 2, LOOK_MS = 20, STARTED_MS = 3000, SWITCHOVER_MS = 30000 };
 
 // term-4.
 bool gr_election_is_fit(
@@ -61,13 +61,19 @@ static uint8_t avoided_in(const struct gr_node *node, const struct gr_term *term
     return gr_election_avoided(node, &list);
 }
 
-// election-2. A candidate that avoids another voter does not replace a healthy coordinator.
+// election-2. Such a candidate does not replace a healthy coordinator. One that has just started may be in a crash loop.
+static bool is_poor_choice(const struct gr_node *node, const struct gr_term *term)
+{
+    return avoided_in(node, term) != 0 ||
+           node->now.ns - node->started_at.ns < gr_span_ms(STARTED_MS).ns;
+}
+
 static enum gr_bid bid_of(const struct gr_node *node, const struct gr_term *term, uint16_t member)
 {
     const struct gr_candidacy *candidacy = &term->candidacy;
     if (term->is_upkeep || candidacy->insists)
         return GR_BID_NEEDED;
-    if (avoided_in(node, term) != 0 &&
+    if (is_poor_choice(node, term) &&
         (gr_health_rank(node, member) == 0 || gr_health_is_demoted(node, node->config.self)))
         return GR_BID_NONE;
     struct gr_preference list = gr_holder_list(node, term->partition);

@@ -48,7 +48,9 @@ struct gr_term;
 // The term in which a command may read this node's replica now, or NULL (term-4). `has_locks`: its transaction has.
 struct gr_term *gr_term_serving(
     struct gr_node *node, uint32_t partition, enum gr_term_use use, bool has_locks);
-// There is no such term. With GR_OK, `wait` waits for an election.
+// term-6. This node has the term, and waits for the commands that have begun.
+bool gr_term_is_yielding(struct gr_node *node, uint32_t partition, enum gr_term_use use);
+// No term serves the command. With GR_OK, `wait` waits for an election.
 [[nodiscard]] enum gr_err gr_term_enter(struct gr_node *node, uint32_t partition,
     const struct gr_candidacy *candidacy, struct gr_strict_wait *wait);
 // No other term has it, and it is not 0.
@@ -132,6 +134,8 @@ void gr_upkeep_soon(struct gr_node *node);
 void gr_upkeep_on_ballot(struct gr_node *node, uint16_t peer, const struct gr_message *message);
 void gr_upkeep_on_switchover(struct gr_node *node);
 void gr_upkeep_on_old_copy(struct gr_node *node);
+// damage-8. The only replica of the partition has lost records.
+void gr_upkeep_on_loss(struct gr_node *node, uint32_t partition);
 void gr_upkeep_on_accept_loss(struct gr_node *node);
 // upkeep-3. This node must keep its replica, so that it stays in the cluster.
 bool gr_upkeep_needs_member(const struct gr_node *node, uint32_t partition);

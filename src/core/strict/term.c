@@ -12,9 +12,10 @@
 //       this node's, which must also be verified and have the horizon of the patterns. That is checked at every
 //       read, because corruption resets clocks.
 //   term-5  A settled write leaves the state with the next proposal, or after TRIM_MS.
-//   term-6  The coordinator yields if it cannot serve, or to a bid once its term is old enough. A mere preference
-//       does not count while it has locks. It takes no new commands, and ends the term when those that have begun and their locks have ended.
-//       It waits for locks at most for half of write_timeout, and for puts failover_timeout longer.
+//   term-6  The coordinator yields if it cannot serve, if a voter has promised a later epoch, or to a bid once its
+//       term is old enough. A mere preference does not count while it has locks. It takes no new commands, and ends
+//       the term when those that have begun and their locks have ended. It waits for locks at most for half of
+//       write_timeout, and for puts failover_timeout longer.
 //   term-7  The voters follow the ring in two proposals: old and new together, then the new alone. The ids come
 //       from the promises of all new owners under that ring, because a node can leave and return with a new row. The
 //       owners must hold the partition, so a member without a replica is no voter (restart-2). The voters never follow an older ring. A former voter is sent the final state only after it is chosen.
@@ -138,7 +139,7 @@ static bool is_fit(const struct gr_node *node, const struct gr_term *term, enum 
     const struct gr_voter_row *row = &node->strict->partition[term->partition].row;
     return gr_election_is_fit(
                node, term->partition, use, use == GR_USE_STRICT ? term->settled : 0) &&
-           term->damages == node->partition[term->partition].damages && !term->is_opposed &&
+           term->damages == node->partition[term->partition].damages &&
            (use == GR_USE_SITE || gr_epoch_compare(row->promised, term->epoch) <= 0);
 }
 
@@ -195,7 +196,8 @@ static enum gr_err judge_bid(
     if (term->stage != GR_TERM_SERVES || term->is_upkeep)
         return term->is_upkeep ? GR_ERR_KEY_LOCKED : GR_ERR_NOT_COORDINATOR;
     int64_t age_ns = node->now.ns - term->began.ns;
-    bool is_able = is_fit(node, term, term->use) && gr_term_reaches_majority(node, term) &&
+    bool is_able = is_fit(node, term, term->use) && !term->is_opposed &&
+                   gr_term_reaches_majority(node, term) &&
                    node->config.service == GR_SERVICE_READY && node->store == GR_OK &&
                    !node->low_space;
     if (!is_able || term->yields ||
@@ -504,8 +506,16 @@ struct gr_term *gr_term_serving(
         return NULL;
     }
     end_upkeep(node, term); // It stays for the commands.
+    if (term->is_opposed)
+        gr_term_step_down(node, term);
     bool admits = !term->yields || (has_locks && !gr_term_is_over(node, term));
     return admits ? term : NULL;
+}
+
+bool gr_term_is_yielding(struct gr_node *node, uint32_t partition, enum gr_term_use use)
+{
+    const struct gr_term *term = *slot_of(node, partition, use);
+    return term != NULL && term->yields && !gr_term_is_over(node, term);
 }
 
 // Another election would find no majority either, and would only delay the merged commands.

@@ -178,6 +178,14 @@ void gr_upkeep_on_old_copy(struct gr_node *node)
     gr_upkeep_soon(node);
 }
 
+void gr_upkeep_on_loss(struct gr_node *node, uint32_t partition)
+{
+    if (!gr_patterns_have(&node->patterns, GR_PATTERN_STRICT, NULL))
+        return;
+    gr_voter_forget(node, partition);
+    gr_upkeep_soon(node);
+}
+
 // restart-3.
 static void accept_loss(struct gr_node *node)
 {

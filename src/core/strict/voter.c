@@ -1,6 +1,8 @@
 // A voter: the acceptor of Paxos, with one row for each partition.
 //
 //   voter-1  It refuses ballots of an epoch below its promise, and keeps the state with the highest version.
+//       It promises no other epoch with the number of that state. Such a candidate has polled before the present
+//       term began, and would depose its coordinator unasked (election-2).
 //   voter-2  It syncs its row before it answers a request for a promise or a proposal. It refuses if it has
 //       promised a later epoch meanwhile.
 //   voter-3  A vote belongs to the id of the row. A missing or corrupt row gets a new id, and so does each row of a
@@ -202,8 +204,11 @@ static bool reaches_coordinator(struct gr_node *node, struct gr_epoch epoch)
 static bool is_outdated(const struct gr_node *node, const struct answer *answer)
 {
     const struct gr_voter_row *row = &node->strict->partition[answer->partition].row;
+    bool has_lost_race = answer->kind == GR_BALLOT_PREPARE &&
+                         answer->epoch.number == row->state.epoch.number &&
+                         answer->epoch.run != row->state.epoch.run;
     return answer->kind != GR_BALLOT_POLL && answer->kind != GR_BALLOT_SITE_POLL &&
-           gr_epoch_compare(answer->epoch, row->promised) < 0 &&
+           (gr_epoch_compare(answer->epoch, row->promised) < 0 || has_lost_race) &&
            GR_RULE(node, STRICT_PROMISE_BROKEN);
 }
 
