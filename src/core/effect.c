@@ -182,7 +182,7 @@ void gr_node_call_for(struct gr_node *node, enum gr_timer_kind chapter)
     // node.c goes to these.
     gr_assert(chapter == GR_TIMER_SCRUB || chapter == GR_TIMER_COMPARE ||
               chapter == GR_TIMER_TRANSFER || chapter == GR_TIMER_LAG ||
-              chapter == GR_TIMER_SCHEDULE);
+              chapter == GR_TIMER_SCHEDULE || chapter == GR_TIMER_UPKEEP);
     node->called |= 1u << chapter;
 }
 

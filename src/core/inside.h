@@ -55,12 +55,13 @@ struct gr_partition {
     struct gr_sum *leaf;      // its tree; NULL until it was passed over once in this run
     struct gr_damage *damage; // what is stored was not what was written: damage.c. NULL: it is
     enum gr_cached cached;
-    bool unsure;   // it may name a write of any key that this node does not know (dots-3)
-    bool held;     // all that its owners are to hold is here (holder.c)
-    bool leaving;  // others vote, and this node is no owner: it takes no writes
-    bool dropping; // its records are going (drop.c)
-    bool doubtful; // so it was here once, or where its records came from: absence-1
-    bool unswept;  // some row may be below one
+    bool unsure;           // it may name a write of any key that this node does not know (dots-3)
+    bool held;             // all that its owners are to hold is here (holder.c)
+    bool leaving;          // others vote, and this node is no owner: it takes no writes
+    bool dropping;         // its records are going (drop.c)
+    bool doubtful;         // so it was here once, or where its records came from: absence-1
+    bool has_lost_records; // damage-8, until the end of the step
+    bool unswept;          // some row may be below one
 
     struct gr_clock clock;
     struct gr_clock staged;      // staged_copy-1

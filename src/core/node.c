@@ -291,6 +291,8 @@ static void go_to(struct gr_node *node)
         gr_compare_soon(node);
     if (called >> GR_TIMER_TRANSFER & 1)
         gr_transfer_soon(node);
+    if (called >> GR_TIMER_UPKEEP & 1)
+        gr_upkeep_on_loss(node);
     if (called >> GR_TIMER_SCHEDULE & 1)
         gr_schedule_at(node, node->now);
 }

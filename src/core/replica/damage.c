@@ -40,8 +40,6 @@
 
 #include <string.h>
 
-#include "core/strict/strict.h"
-
 // `found` is a value in the reply of GR.REPAIR STATUS, so it must stay as it was released.
 static const struct {
     const char *found, *log;
@@ -233,8 +231,9 @@ static void try_to_pay(struct gr_node *node, uint32_t partition)
                     !gr_clock_includes(&p->clock, &damage->owed);
     bool is_salvaged = gr_clock_has(&damage->owed, &GR_SALVAGE_DOT);
     if (is_alone && !is_salvaged) {
-        gr_upkeep_on_loss(node, partition);
         restore_clock(node, partition);
+        p->has_lost_records = true;
+        gr_node_call_for(node, GR_TIMER_UPKEEP);
     }
     free_damage(node, p);
     p->hashed = false;

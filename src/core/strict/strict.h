@@ -134,8 +134,8 @@ void gr_upkeep_soon(struct gr_node *node);
 void gr_upkeep_on_ballot(struct gr_node *node, uint16_t peer, const struct gr_message *message);
 void gr_upkeep_on_switchover(struct gr_node *node);
 void gr_upkeep_on_old_copy(struct gr_node *node);
-// damage-8. The only replica of the partition has lost records.
-void gr_upkeep_on_loss(struct gr_node *node, uint32_t partition);
+// damage-8. The only replica of some partition has lost records.
+void gr_upkeep_on_loss(struct gr_node *node);
 void gr_upkeep_on_accept_loss(struct gr_node *node);
 // upkeep-3. This node must keep its replica, so that it stays in the cluster.
 bool gr_upkeep_needs_member(const struct gr_node *node, uint32_t partition);

@@ -178,12 +178,16 @@ void gr_upkeep_on_old_copy(struct gr_node *node)
     gr_upkeep_soon(node);
 }
 
-void gr_upkeep_on_loss(struct gr_node *node, uint32_t partition)
+void gr_upkeep_on_loss(struct gr_node *node)
 {
-    if (!gr_patterns_have(&node->patterns, GR_PATTERN_STRICT, NULL))
-        return;
-    gr_voter_forget(node, partition);
-    gr_upkeep_soon(node);
+    for (uint32_t p = 0; p < node->ring->partitions; p++) {
+        if (node->partition[p].has_lost_records &&
+            gr_patterns_have(&node->patterns, GR_PATTERN_STRICT, NULL)) {
+            gr_voter_forget(node, p);
+            gr_upkeep_soon(node);
+        }
+        node->partition[p].has_lost_records = false;
+    }
 }
 
 // restart-3.
