@@ -368,6 +368,7 @@ static bool is_overdue_before(
 {
     bool locks = is_command(other) || other->coordinator != 0; // as a plain SET of a paged key does
     return other != op && locks && other->key == op->key && other->partition == op->partition &&
+           other->issued_ns <= op->issued_ns &&
            sim->now - other->issued_ns >= sim->node[op->node].config.write_timeout.ns &&
            reachable(sim, other, other->node) != (1u << sim->node_count) - 1;
 }

@@ -336,9 +336,9 @@ void sim_staleness_audit(struct sim *sim);
 
 // ---- progress: promise 1 ---------------------------------------------------------------------
 
-// A request begins.
 // The voters that this running node counts, a bit each.
 unsigned sim_voters_at(const struct sim *sim, int node, uint32_t partition);
+// A request begins.
 void sim_progress_begin(struct sim *sim, struct sim_op *op);
 // A node sends the message to another; a node has taken a step.
 void sim_progress_sent(struct sim *sim, int from, int to, const struct gr_message *message);

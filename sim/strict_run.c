@@ -206,13 +206,13 @@ static bool had_open_op(const struct sim *sim, int64_t before_ns)
     return false;
 }
 
-// An attempt that began at that time or later has succeeded within SERVE_MS of it, but after the next one began.
-static bool has_late_success(const struct sim *sim, int64_t from_ns)
+// A probe of that tag has succeeded within SERVE_MS of that time. `insist` may have stopped waiting for it.
+static bool has_late_success(const struct sim *sim, int tag, int64_t from_ns)
 {
     const struct sim_strict *strict = &sim->strict;
     for (const struct sim_strict_op *op = strict->op; op < strict->op + strict->count; op++)
-        if (op->is_probe && op->began_ns >= from_ns && op->ended_ns != 0 && op->err == GR_OK &&
-            op->ended_ns - from_ns <= SERVE_MS * (int64_t)MS)
+        if (op->is_probe && op->tag == tag && op->began_ns >= from_ns && op->ended_ns != 0 &&
+            op->err == GR_OK && op->ended_ns - from_ns <= SERVE_MS * (int64_t)MS)
             return true;
     return false;
 }
@@ -240,7 +240,7 @@ static void liveness(struct sim *sim)
             is_locked && err != GR_OK && had_open_op(sim, stopped_ns) && sim->now < end_ns;)
             err = insist(sim, node, tag, 0, true);
         sim->report->served += err == GR_OK;
-        if (err != GR_OK && !has_late_success(sim, began_ns) && rings == sim->ring_count &&
+        if (err != GR_OK && !has_late_success(sim, tag, began_ns) && rings == sim->ring_count &&
             sim_strict_can_serve(sim, sim->core, partition))
             sim_oracle_fail(&sim->oracle,
                 "a majority of partition %u is healthy, and node %d cannot write: %s", partition,

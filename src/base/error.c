@@ -84,7 +84,8 @@ static const struct gr_err_info table[GR_ERR_COUNT] = {
         "the idempotency token has expired: its increment was applied once or not at all, "
         "and cannot be applied now"},
     [GR_ERR_KEY_LOCKED] = {GR_CLASS_RETRY, "KEY_LOCKED", GR_PREFIX_BUSY, 503,
-        "the key is locked by a script or MULTI/EXEC block; nothing was done, try again"},
+        "the key is locked by a script, a MULTI/EXEC block or an earlier command; nothing was done, "
+        "try again"},
     [GR_ERR_RESTART] = {GR_CLASS_RETRY, "RESTART", GR_PREFIX_TRYAGAIN, 503,
         "the transaction could not keep the locks on its keys; nothing was done"},
     [GR_ERR_NO_REPLY] = {GR_CLASS_UNKNOWN, "NO_REPLY", GR_PREFIX_INCOMPLETE, 503,

@@ -6,8 +6,8 @@
 //       reads of a hot key overlap. Under the lock it merges the result with its own replica, which has every
 //       command that ran here earlier. An agreed write needs the answers of a majority of the owners, because
 //       plain writes bypass the coordinator. A hint therefore replaces a reachable owner only after failover_timeout.
-//       The state that another owner has sent replaces the read (route-6),
-//       unless it has a value that this node lacks. A strict key needs only this replica (term-4).
+//       The state that another owner has sent replaces the read (route-6), unless it has a value that this node
+//       lacks. A strict key needs only this replica (term-4).
 //   execute-2  A merged command decides and writes its own copy without releasing the key's latch.
 //       The next command does not wait for the replication of that write. Only its reply does
 //       (lock-4).

@@ -28,8 +28,8 @@
 //       The clock is therefore reset again when the scrub ends.
 //   damage-8  The only replica of a partition gets its old clock back, because no exchange will refill it. The strict
 //       dots stay out, so that the partition refuses strict keys (restart-1). Its voter row gets a new id for the same
-//       reason, because a strict key can have an older value. A salvaged store needs nothing back, because its records
-//       have their own contexts.
+//       reason, because a strict key can have an older value. Both are writes of one step, which the store applies
+//       in one batch. A salvaged store needs nothing back, because its records have their own contexts.
 //
 //   sound --row unreadable, sums differ, a peer shows what was lost here--> owed, clock empty
 //     ^                                                                 | scrub, exchanges

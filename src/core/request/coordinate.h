@@ -38,9 +38,8 @@ struct gr_get_options {
     struct gr_span timeout;
     struct gr_get_sent sent;
     gr_term_stamp stamp; // This is 0 unless the answers should confirm a term (term-3).
-    uint8_t
-        majority; // If fewer owners have answered, the get waits a while for others (execute-1).
-    bool wants_agreed; // The result lists the agreed writes of the replicas (term-4).
+    uint8_t majority;    // With fewer owners, the get waits a while for others (execute-1).
+    bool wants_agreed;   // The result lists the agreed writes of the replicas (term-4).
     const struct gr_get_bound *bound; // This is NULL unless the get is a bounded read.
     // The remaining fields control how answers are combined (get_combine.c).
     bool coordinates; // A command will read this node's replica under the key's latch.
