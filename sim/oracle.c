@@ -20,7 +20,8 @@
 //   oracle-6  Of nodes that stand in, only those that keep a hint of the key count toward R, unless the
 //       result says that the read was degraded (progress-9).
 //   oracle-7  What a disk held for certain when another lost it stays. Only a write that no disk
-//       held durably at such a moment is excused.
+//       held durably at such a moment is excused. So is one whose only replica loses the record, if the other
+//       copies are on nodes that neither own nor hold its partition (damage-8).
 //   oracle-8  A write is told no more acknowledgements than nodes held it, and no more durable ones
 //       than disks did.
 //   oracle-9  A node that calls a damaged partition whole has again what it lost, as far as disks

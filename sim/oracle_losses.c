@@ -77,7 +77,8 @@ void sim_oracle_loses(struct sim_oracle *oracle, int node, int key, bool votes)
         if (op->excused)
             continue;
         op->unmet |= !given;
-        op->excused = held == 0;
+        op->excused =
+            held == 0 || (key >= 0 && !given && sim_replicas(oracle->sim) == 1); // oracle-7
         // Who has handed a partition over owes nothing of it: if it comes back, it begins anew.
         if (lost && key >= 0 && sim_keeps(oracle->sim, node, op->partition))
             op->lost_with[node] |= held;
