@@ -3,6 +3,7 @@
 
 #include "core/request/coordinate.h"
 #include "test/trio_terms.h"
+#include "test/unit/large_keys.h"
 
 enum { HALF_DELAY_MS = TRIO_DELAY_MS / 2, UPKEEP_MS = 5000 };
 
@@ -109,6 +110,35 @@ static void checks_a_lock_that_it_deletes(void)
     trio_expect(A, "SET k a NX", "OK");
     trio_expect(B, "", "nil");
     trio_everywhere("MGET lock k", "[a a]");
+}
+
+static bool delay_read_after_commit(
+    int /*from*/, int /*to*/, const struct gr_message *message, size_t /*bytes*/)
+{
+    if (message->type != GR_MSG_COMMAND)
+        return false;
+    commits += message->command->kind == GR_COMMAND_COMMIT;
+    return message->command->kind == GR_COMMAND_LOCK && commits > 0 && ++lock_requests == 1;
+}
+
+// exceptions-5. Each member has a share of A, so the DEL takes several commits.
+static void deletes_in_steps_despite_a_lost_lock(void)
+{
+    use_tiny_sizes(BATCH);
+    add_members();
+    for (int i = 0; i < MEMBERS; i++)
+        (void)trio_ask(A, "ZINCRBY z 1 m%d", i);
+    trio_mend();
+    trio_cut(A);
+    trio_expect(B, "GETDEL {z}other", "nil");
+    lock_requests = commits = 0;
+    trio_watch(delay_read_after_commit);
+    trio_begin(C, "DEL z");
+    trio_pass(HALF_DELAY_MS);
+    trio_check(commits == 1, "a part is deleted");
+    flap_link(B, C);
+    trio_expect(C, "", "1");
+    trio_expect(B, "EXISTS z", "0");
 }
 
 // ---- coordinators ------------------------------------------------------------------------------
@@ -507,6 +537,7 @@ int main(void)
             {0}},
         {"a lock request tells its attempts apart", tells_its_attempts_apart, 2, {0}},
         {"a block checks a lock that it deletes", checks_a_lock_that_it_deletes, 2, {0}},
+        {"a DEL in steps goes on after a lost lock", deletes_in_steps_despite_a_lost_lock, 2, {0}},
         {"a coordinator passes a command on when its disk fills",
             passes_a_command_on_when_its_disk_fills, 2, {0}},
         {"a commit succeeds when the voters have space again",

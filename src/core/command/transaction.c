@@ -188,6 +188,10 @@ static void on_locked(struct gr_node *node, const struct gr_asker *asker,
     } else if (result->err == GR_ERR_RESTART && key->was_too_weak && !tx->wrote) {
         restart_strictly(tx); // transaction-10
     } else if (result->err == GR_ERR_RESTART) {
+        if (key->has_removed && key->locked && !key->in_dirty.in) { // exceptions-5
+            key->locked = false; // Its term could not be confirmed.
+            tx->locked--;
+        }
         tx->conflict = key->key.hash;
         gr_usage_note_contention(node, gr_usage_find(node, &key->key));
         give_way(node, tx);
