@@ -363,12 +363,22 @@ static bool has_listed_quorum(const struct sim *sim, const struct sim_op *op, un
            listed >= (op->kind == SIM_GET ? op->r : needed(op));
 }
 
+static bool has_lock(const struct sim *sim, unsigned nodes)
+{
+    for (int n = 0; n < sim->node_count; n++)
+        if ((nodes >> n & 1) && sim->node[n].node != NULL &&
+            gr_node_stats(sim->node[n].node).locks > 0)
+            return true;
+    return false;
+}
+
+// A younger command can get the lock first, because the queue begins after the read (execute-1).
 static bool is_overdue_before(
     const struct sim *sim, const struct sim_op *other, const struct sim_op *op)
 {
     bool locks = is_command(other) || other->coordinator != 0; // as a plain SET of a paged key does
     return other != op && locks && other->key == op->key && other->partition == op->partition &&
-           other->issued_ns <= op->issued_ns &&
+           (other->issued_ns <= op->issued_ns || has_lock(sim, op->coordinator | 1U << op->node)) &&
            sim->now - other->issued_ns >= sim->node[op->node].config.write_timeout.ns &&
            reachable(sim, other, other->node) != (1u << sim->node_count) - 1;
 }
@@ -389,15 +399,6 @@ static bool has_overdue_request(
     return false;
 }
 
-static bool has_lock_at_coordinator(const struct sim *sim, const struct sim_op *op)
-{
-    for (int n = 0; n < sim->node_count; n++)
-        if ((op->coordinator >> n & 1) && sim->node[n].node != NULL &&
-            gr_node_stats(sim->node[n].node).locks > 0)
-            return true;
-    return false;
-}
-
 // Its sender may have given up, but a coordinator that is failing or has lost its messages can still be running it.
 static bool runs_at_coordinator(
     const struct sim *sim, const struct sim_op *other, const struct sim_op *op)
@@ -406,7 +407,7 @@ static bool runs_at_coordinator(
                       had_failing_coordinator(sim, op, reachable(sim, op, op->node));
     return other->route != 0 &&
            sim->now - other->issued_ns < 2 * sim->node[op->node].config.write_timeout.ns &&
-           is_overdue_before(sim, other, op) && (is_failing || has_lock_at_coordinator(sim, other));
+           is_overdue_before(sim, other, op) && (is_failing || has_lock(sim, other->coordinator));
 }
 
 // progress-7.
