@@ -73,6 +73,41 @@ static void does_not_insist_during_a_handover(void)
     trio_expect(B, "", "OK");
 }
 
+static bool has_asked_c;
+
+static bool delay_command_to_c(
+    int /*from*/, int to, const struct gr_message *message, size_t /*bytes*/)
+{
+    bool asks_c = to == C && message->type == GR_MSG_COMMAND;
+    has_asked_c |= asks_c;
+    return asks_c;
+}
+
+static void lose_votes(int64_t ms)
+{
+    trio_drop(GR_MSG_VOTE, true);
+    trio_pass(ms);
+    trio_drop(GR_MSG_VOTE, false);
+}
+
+// search-2. B cannot reach A. The polls of B and C together take more than write_timeout, and both are opposed.
+static void insists_after_a_slow_first_pass(void)
+{
+    int64_t poll_ms = trio_config(A)->write_timeout.ns / 2'000'000 + TRIO_DELAY_MS / 2;
+    trio_expect(A, "GETDEL k", "nil");
+    trio_restart(C);
+    trio_link(A, B, false);
+    has_asked_c = false;
+    trio_watch(delay_command_to_c);
+    trio_drop(GR_MSG_VOTE, true);
+    trio_begin(B, "SET k b NX");
+    lose_votes(poll_ms);
+    for (int ms = 0; ms < STEADY_MS && !has_asked_c; ms++)
+        trio_pass(1);
+    lose_votes(poll_ms);
+    trio_expect(B, "", "OK");
+}
+
 // route-9. A's disk fills during its election, which makes it oppose the others.
 static void waits_for_an_owner_with_space(void)
 {
@@ -121,6 +156,7 @@ int main(void)
         {"a voter refuses a late candidate", refuses_a_late_candidate, 2, {0}},
         {"a term keeps its locks beside one opponent", keeps_its_locks_beside_one_opponent, 2, {0}},
         {"a command does not insist during a handover", does_not_insist_during_a_handover, 2, {0}},
+        {"a command insists after a slow first pass", insists_after_a_slow_first_pass, 2, {0}},
         {"a command waits for an owner with space", waits_for_an_owner_with_space, 2, {0}},
         {"a node that has just started leaves the term", a_restarted_node_leaves_the_term, 2, {0}},
         {"a steady node takes the term for a sender", a_steady_node_takes_the_term, 2, {0}},

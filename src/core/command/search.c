@@ -3,9 +3,9 @@
 //   search-1  The voters are tried in the order of route-1. A node that has taken a command after another one
 //       has refused it comes first for HINT_MS, unless it has the term of another site.
 //   search-2  If all refuse, they are tried again after a pause. For a conditional command the search ends after
-//       write_timeout, or after failover_timeout if none was in an election, starting or stopping. A merged command
-//       falls back to a coordinator without a term: at once if none was in an election, and otherwise once it has
-//       insisted in vain. It does not fall back just after this node has paused.
+//       write_timeout and at least two passes, or after failover_timeout if none was in an election, starting or
+//       stopping. A merged command falls back to a coordinator without a term: at once if none was in an election,
+//       and otherwise once it has insisted in vain. It does not fall back just after this node has paused.
 //   search-3  A sender needs to replace a coordinator that it avoids or that has failed the command. It can use any
 //       other, and only prefers its first choice. It insists after two times failover_timeout (election-3).
 //   search-4  These times begin again when a coordinator has queued the command, and its term has ended. They also
@@ -110,7 +110,8 @@ enum gr_err gr_search_again(struct gr_node *node, struct gr_search *search,
     if (command->mode == GR_MODE_STRICT && gr_mode_of(node, command) != GR_MODE_STRICT)
         return GR_ERR_STRICT_CLOSED;
     bool has_hope = search->has_hope && search->reason != GR_ERR_STRICT_LOST;
-    bool is_over = age >= (has_hope ? node->config.write_timeout.ns : failover_ns);
+    bool is_over =
+        has_hope ? age >= node->config.write_timeout.ns && command->is_urgent : age >= failover_ns;
     if (!command->is_conditional && !gr_node_has_just_resumed(node))
         is_over = !has_hope || (command->insists && age >= 3 * failover_ns) ||
                   gr_search_is_overdue(node, search, route, command);
