@@ -21,6 +21,30 @@ static void refuses_a_late_candidate(void)
     trio_check(after != NULL && after->id == term, "the term has gone on");
 }
 
+static bool delay_ballots_of_c_to_a(
+    int from, int to, const struct gr_message *message, size_t /*bytes*/)
+{
+    return from == C && to == A && message->type == GR_MSG_BALLOT;
+}
+
+// election-2. A's term has ended. C polls, B takes the term, and only then does A get C's poll.
+static void asks_a_new_coordinator_again(void)
+{
+    trio_expect(A, "GETDEL k", "nil");
+    gr_term_step_down(mutable_node(A), voter_of(A, "k")->term);
+    trio_pass(TRIO_DELAY_MS);
+    trio_watch(delay_ballots_of_c_to_a);
+    for (int node = C; node >= B; node--) {
+        (void)gr_term_begin(mutable_node(node), partition_of("k"),
+            &(struct gr_candidacy){.use = GR_USE_ORDINARY}, false);
+        trio_pass(TRIO_DELAY_MS / 10);
+    }
+    struct gr_epoch epoch = voter_of(B, "k")->row.promised;
+    trio_check(epoch.run == trio_config(B)->run, "B has the term");
+    trio_pass(3 * (int64_t)TRIO_DELAY_MS);
+    trio_check(voter_of(B, "k")->row.promised.number == epoch.number, "B is not deposed");
+}
+
 static bool delay_commit(
     int /*from*/, int /*to*/, const struct gr_message *message, size_t /*bytes*/)
 {
@@ -154,6 +178,7 @@ int main(void)
 {
     static const struct trio_story stories[] = {
         {"a voter refuses a late candidate", refuses_a_late_candidate, 2, {0}},
+        {"a candidate asks a new coordinator again", asks_a_new_coordinator_again, 2, {0}},
         {"a term keeps its locks beside one opponent", keeps_its_locks_beside_one_opponent, 2, {0}},
         {"a command does not insist during a handover", does_not_insist_during_a_handover, 2, {0}},
         {"a command insists after a slow first pass", insists_after_a_slow_first_pass, 2, {0}},

@@ -4,8 +4,9 @@
 //
 //   election-1  The candidate adopts the highest state among the promises, once a majority of that state's voters
 //       has promised. It asks the owners, the voters that it learns of, and finally all members.
-//   election-2  A coordinator that the candidate reaches decides whether it yields (term-6). The candidate waits
-//       until that coordinator's commands have ended. At the switchover to terms, commands under claims count too.
+//   election-2  A coordinator that the candidate reaches decides whether it yields (term-6). It is asked again if its
+//       term has begun during the poll. The candidate waits until that coordinator's commands have ended. At the
+//       switchover to terms, commands under claims count too.
 //   election-3  If only another member reaches the coordinator, the candidate withdraws, unless its command
 //       insists. One cut link would otherwise depose two nodes in turn.
 //   election-4  A candidate that lacks a settled write leaves the term to the other owners. Pending writes do not
@@ -309,6 +310,20 @@ enum gr_err gr_election_judge_site(
     return is_better ? GR_ERR_NOT_COORDINATOR : GR_OK;
 }
 
+// election-2. The coordinator has answered before its term began.
+static void ask_again_if_stale(
+    struct gr_node *node, struct gr_term *term, uint16_t coordinator, struct gr_epoch epoch)
+{
+    struct gr_elector *elector = gr_elector_of(node, term, coordinator);
+    if (!elector->has_answered || elector->was_stale ||
+        gr_epoch_compare(elector->vote.promised, epoch) >= 0 ||
+        gr_epoch_compare(gr_strict_of(node, term->partition)->row.state.epoch, epoch) != 0)
+        return;
+    elector->has_answered = false;
+    elector->was_stale = true;
+    send_question(node, term, coordinator);
+}
+
 static enum gr_err go_on_polling(struct gr_node *node, struct gr_term *term)
 {
     struct poll poll = sum_up(term);
@@ -316,6 +331,8 @@ static enum gr_err go_on_polling(struct gr_node *node, struct gr_term *term)
         poll.settled = 0; // A row from before the restart can name lost writes.
     int coordinator = gr_epoch_member(node, poll.promised);
     ask(node, term, coordinator);
+    if (coordinator >= 0)
+        ask_again_if_stale(node, term, (uint16_t)coordinator, poll.promised);
     if (poll.has_busy)
         await_busy(node, term);
     if (may_meet_claims(node) && awaits_rival(node, term))

@@ -39,7 +39,7 @@ struct gr_strict {
 // What a term knows of one member.
 struct gr_elector {
     bool is_asked, has_answered; // by the poll, and later by the request for promises
-    bool is_busy;                // election-2
+    bool is_busy, was_stale;     // election-2
     bool has_promised;
     bool has_refused;        // It has promised a later epoch, or its store has failed.
     bool is_told;            // term-7
