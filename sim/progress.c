@@ -427,11 +427,14 @@ static bool is_behind_failing_command(const struct sim *sim, const struct sim_op
 
 static void check_waiter(const struct sim *sim, const struct sim_op *ended, struct sim_op *op)
 {
-    op->was_behind_fault |= is_command(op) && is_overdue_before(sim, ended, op) &&
-                            sim->now - op->issued_ns >= sim->node[op->node].config.write_timeout.ns;
+    const struct gr_node_config *config = &sim->node[op->node].config;
+    op->was_behind_fault |=
+        is_command(op) && is_overdue_before(sim, ended, op) &&
+        sim->now - op->issued_ns >= config->write_timeout.ns - config->failover_timeout.ns;
 }
 
-// progress-7. A command that has spent its whole timeout behind `ended` may get its refusal a moment later.
+// progress-7. A command that has spent nearly its whole timeout behind `ended` may still be refused, because the
+// earlier waiters run first.
 void sim_progress_note_waiters(struct sim *sim, const struct sim_op *ended)
 {
     for (int c = 0; c < sim->clients.count; c++)

@@ -292,6 +292,15 @@ void sim_typed_go_on(struct sim *sim)
         reset_counter(sim);
 }
 
+// The oldest request of `op` at that node has ended.
+static void note_waiters(struct sim *sim, const struct sim_typed_op *op, int node)
+{
+    struct sim_op ended = op->request;
+    ended.node = node;
+    ended.issued_ns = op->open_ns[node];
+    sim_progress_note_waiters(sim, &ended);
+}
+
 void sim_typed_result(struct sim *sim, int node, const struct gr_result *result)
 {
     int number = (int)(result->ticket - TYPED_TICKET);
@@ -301,12 +310,8 @@ void sim_typed_result(struct sim *sim, int node, const struct gr_result *result)
     // An answer does not say which request it is for, so overlapping retries cannot be judged.
     op->in_flight--;
     gr_assert(op->open[node] > 0);
-    if (op->request.overlaps) {
-        struct sim_op ended = op->request;
-        ended.node = node;
-        ended.issued_ns = op->open_ns[node];
-        sim_progress_note_waiters(sim, &ended);
-    }
+    if (op->request.overlaps)
+        note_waiters(sim, op, node);
     op->open[node]--;
     op->open_ns[node] = op->latest_ns[node];
     bool is_too_old = op->has_old_token && !op->request.has_token; // after the switchover
@@ -347,6 +352,8 @@ void sim_typed_crashed(struct sim *sim, int node)
 {
     struct sim_typed *typed = &sim->typed;
     for (struct sim_typed_op *op = typed->op; op < typed->op + typed->count; op++) {
+        if (op->open[node] > 0)
+            note_waiters(sim, op, node);
         op->open[node] = 0;
         if (op->over == 0 && op->request.node == node)
             op->over = typed->count;
