@@ -70,7 +70,7 @@ class Client(threading.Thread):
             self.node = self.home
         while self.connection is None and not self.load.over.is_set():
             try:
-                self.connection = Resp(self.load.cluster.port(self.node), ANSWER_S_MAX)
+                self.connection = Resp(self.load.cluster.port(self.node), self.load.answer_s_max)
             except OSError:
                 self.leave()
                 time.sleep(PAUSE_S_MAX)
@@ -184,8 +184,9 @@ def take_reply(record, reply):
 class Load:
     """Use it with `with`: the load runs inside."""
 
-    def __init__(self, cluster, clients, seed):
+    def __init__(self, cluster, clients, seed, answer_s_max=ANSWER_S_MAX):
         self.cluster = cluster
+        self.answer_s_max = answer_s_max
         self.seed = seed
         self.over = threading.Event()
         self.began = time.monotonic()
