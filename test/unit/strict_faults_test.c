@@ -328,7 +328,7 @@ static void asks_the_coordinator(void)
     trio_heal();
     trio_pass(PREFERRED_MS);
     trio_restart(A);
-    trio_pass(PAUSE_MS);
+    trio_pass(PREFERRED_MS); // A node that has just started leaves the term alone.
     trio_delay(B, true);
     trio_expect(A, "GET k", "1");
     trio_check(epochs(A) == 1, "the first owner has taken over");
