@@ -2,6 +2,7 @@
 //
 // A dot is printed as STORE.RUN:COUNTER, with the low 16 bits of the store's id. A context lists its version
 // vector, and then its single dots after a slash.
+#include <ctype.h>
 #include <stdarg.h>
 #include <stdio.h>
 
@@ -21,6 +22,15 @@ struct line {
     size_t size = (size_t)vsnprintf(line->text + line->size, room, format, arguments);
     va_end(arguments);
     line->size += GR_MIN(size, room - 1);
+}
+
+// Internal keys are binary.
+static void add_key(struct line *line, struct gr_bytes key)
+{
+    add(line, " key ");
+    for (size_t i = 0; i < key.size; i++)
+        add(line, isprint(key.data[i]) ? "%c" : "\\x%02x", key.data[i]);
+    add(line, ":");
 }
 
 static void add_dot(struct line *line, const struct gr_dot *dot)
@@ -62,7 +72,7 @@ static void describe(
 {
     struct line line = {0};
     if (key != NULL)
-        add(&line, " key %.*s:", (int)key->key.size, (const char *)key->key.data);
+        add_key(&line, key->key);
     if (record != NULL)
         add_row(&line, record);
     for (uint32_t i = 0; record != NULL && i < gr_record_elements(record); i++) {
