@@ -17,8 +17,7 @@
     X(PUT_CACHED, "a put needed no read because the version header was cached")                    \
     X(GET_HEDGED, "a get asked one more replica because one was slow")                             \
     X(CALL_GOES_ON, "a call went on after its timeout, for who was asked answers others")          \
-    X(GET_COMPLETED, "a get fetched values that the first round did not bring")                    \
-    X(GET_LEFT_OUT, "a get left out a replica that did not bring a value")                         \
+    X(GET_ASKED_AGAIN, "a get asked a replica again, for its values")                              \
     X(GET_REPAIRED, "a get repaired a replica that was behind")                                    \
     X(GET_READ_AGAIN, "a key changed while its read was under way")                                \
     X(GET_SIBLINGS, "a get answered with siblings")                                                \

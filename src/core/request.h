@@ -169,7 +169,7 @@ struct gr_request {
     bool ordered;        // COMMIT: one key after the other, in the order of their last change
     bool paced;          // the transaction's commit yields to other clients (commit-7)
     bool for_context;    // GET: the result needs a context, so no working copy or batch can answer
-    bool describes;      // GET outside a transaction: only `value` of the result is needed (get-11)
+    bool describes;      // GET outside a transaction: only `value` of the result is needed (get-10)
     bool last;           // UPDATE: the source of a move; the transaction writes this key last
     bool essential;      // UPDATE: it continues a command, so its refusal fails the transaction
     bool is_rewritten;   // DELETE: a later command of its block writes the key again (degraded-7)

@@ -93,51 +93,49 @@ static void slow_source_of_a_strict_read(void)
     expect_values(C, "GR.GET k MAXAGE 60000", "[old]]");
 }
 
-// A strict read at C has asked B for a value that only B has.
-static void begin_a_strict_fetch(void)
+// Only B has the newest value, and messages to C are slow.
+static void leave_newest_value_at_b(void)
 {
     begin_bounded();
     trio_low_space(C, true);
     trio_expect(C, "SET k stamped", "OK");
     trio_low_space(A, true);
     trio_expect(B, "SET k new", "-INCOMPLETE");
-    trio_link(A, C, false);
     trio_delay(C, true);
+}
+
+// get-6. B is asked again for its value, and its link goes down before that value arrives.
+static void lost_value_of_a_strict_read(void)
+{
+    leave_newest_value_at_b();
+    trio_link(A, C, false);
     trio_begin(C, "GR.GET k MAXAGE 60000");
     trio_pass(1);
     trio_pass(TRIO_DELAY_MS + 10);
     trio_link(A, C, true);
-}
-
-// get-6. Only B has the newest value, and its link goes down before that value arrives.
-static void lost_value_of_a_strict_read(void)
-{
-    begin_a_strict_fetch();
     trio_link(B, C, false);
     expect_values(C, "", "[stamped]]");
 }
 
-// get-6. The only replica with the latest value is slow to send it, and the two others have answered.
+// get-6, get_bounded-3. The read needs all owners, so it waits for B although the two others have answered.
 static void slow_value_of_a_strict_read(void)
 {
-    begin_a_strict_fetch();
-    trio_delay(C, false);
-    expect_values(C, "", "[new]]");
+    leave_newest_value_at_b();
+    uint64_t before = trio_reached(C, GR_PROBE_GET_ASKED_AGAIN);
+    expect_values(C, "GR.GET k MAXAGE 0", "[new]]");
+    trio_check(trio_reached(C, GR_PROBE_GET_ASKED_AGAIN) > before, "B is asked again");
 }
 
-// get_bounded-3. The slow source answers after a hedge has gone to the other owner, which never answers.
-static void hedge_outlasts_a_strict_read(void)
+// get_bounded-3. No other owner can replace the slow source.
+static void source_of_a_strict_read_is_not_hedged(void)
 {
     trio_anew_with(2);
     begin_bounded();
     trio_delay(A, true);
-    trio_begin(C, "GR.GET k MAXAGE 60000");
-    trio_pass(1);
-    uint64_t before = alone(C), hedges = trio_reached(C, GR_PROBE_GET_HEDGED);
-    trio_drop(GR_MSG_READ, true);
-    expect_values(C, "", "[old]]");
+    uint64_t before = alone(C), asked = questions();
+    expect_values(C, "GR.GET k MAXAGE 60000", "[old]]");
     trio_check(alone(C) == before + 1, "the source suffices");
-    trio_check(trio_reached(C, GR_PROBE_GET_HEDGED) > hedges, "the read was hedged");
+    trio_check(questions() == asked + 1, "only the source is asked");
     trio_pass(MAX_AGE_MS);
     trio_check(gr_node_stats(trio_node(C)).memory == 0, "the call has ended");
 }
@@ -151,10 +149,10 @@ static void slow_value_after_the_source(void)
     trio_expect(B, "SET k new", "OK");
     trio_link(A, B, false);
     trio_delay(A, true);
-    trio_begin(C, "GR.GET k MAXAGE 60000");
+    trio_begin(C, "GET k");
     trio_pass(TRIO_DELAY_MS / 2);
     trio_delay(B, true);
-    expect_values(C, "", "[new]]");
+    trio_expect(C, "", "new");
     trio_low_space(A, false);
 }
 
@@ -355,7 +353,7 @@ int main(void)
         {"a strict read waits for its source", slow_source_of_a_strict_read, 1, {0}},
         {"a widened read needs its quorum", slow_value_after_the_source, 2, {0}},
         {"a strict read waits for a slow value", slow_value_of_a_strict_read, 2, {0}},
-        {"an unanswered hedge ends at the timeout", hedge_outlasts_a_strict_read, 2, {0}},
+        {"a strict read asks only its slow source", source_of_a_strict_read_is_not_hedged, 2, {0}},
         {"a strict read survives the loss of a replica", lost_value_of_a_strict_read, 2, {0}},
         {"a read is bounded only on request", who_asks_for_it, 2, {0}},
         {"no replica answers alone beyond the bound", the_bound, 2,

@@ -107,7 +107,7 @@ static void slow_link_is_silent_once(void)
     trio_check(trio_sent(GR_MSG_PING) == pings, "an idle cluster sends no pings");
 }
 
-// get_targets-4. Only the other owners have the value.
+// get_targets-3. Only the other owners have the value.
 static void slow_replica_is_read_once(void)
 {
     trio_config(A)->failover_timeout = gr_span_ms(TRIO_DELAY_MS * 2 / 5);
@@ -123,9 +123,9 @@ static void slow_replica_is_read_once(void)
     trio_begin(C, "SET k cc");
     trio_pass(1);
     trio_drop(GR_MSG_DELTA, false);
-    uint64_t fetches = trio_reached(A, GR_PROBE_GET_COMPLETED);
+    uint64_t fetches = trio_reached(A, GR_PROBE_GET_ASKED_AGAIN);
     trio_expect(A, "APPEND k a", "3");
-    trio_check(trio_reached(A, GR_PROBE_GET_COMPLETED) == fetches, "no value is fetched later");
+    trio_check(trio_reached(A, GR_PROBE_GET_ASKED_AGAIN) == fetches, "no value is fetched later");
 }
 
 // claim-5.

@@ -115,12 +115,12 @@ static void reads_without_a_lost_leader(void)
     trio_props("default", "r", "2");
     trio_delay(B, true);
     trio_begin(C, "LRANGE l 0 1");
-    for (int ms = 0; ms < 1000 && trio_reached(C, GR_PROBE_GET_COMPLETED) == 0; ms++)
+    for (int ms = 0; ms < 1000 && trio_reached(C, GR_PROBE_GET_ASKED_AGAIN) == 0; ms++)
         trio_pass(1);
     trio_link(A, C, true);
     trio_link(B, C, false);
     trio_expect(C, "", "[1 2]");
-    trio_check(trio_reached(C, GR_PROBE_GET_LEFT_OUT) > 0, "B is left out");
+    trio_check(trio_reached(C, GR_PROBE_GET_ASKED_AGAIN) > 0, "B was asked for its values");
 }
 
 static void corrupt_member(int node, const char *member)

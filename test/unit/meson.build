@@ -35,6 +35,7 @@ unit_tests = [
     ['facts', gr_core_dep],
     ['members', gr_core_canaries_dep],
     ['quorum', gr_core_dep],
+    ['read_quorum', gr_core_dep],
     ['votes', gr_core_dep],
     ['merkle', gr_core_dep],
     ['peer', gr_core_dep],

@@ -17,7 +17,7 @@ static void answer_read(struct gr_node *node, const struct gr_asker *asker,
         .key = *key,
         .options = *options,
         .list = {.n = TRIO, .member = {A, B, C}, .voter = {A, B, C}},
-        .state = {GR_GET_ANSWERED, GR_GET_ANSWERED, GR_GET_FAILED}};
+        .quorum = {.answered = 1U << A | 1U << B, .failed = 1U << C}};
     if (options->awaits == 0)
         get.list.voter[replaced_position] = NEW_OWNER;
     reads++;

@@ -67,7 +67,7 @@ static void a_cold_value_is_sent(void)
     trio_check(trio_reached(B, GR_PROBE_TOUCH_UNKNOWN) == 0, "the first write is complete");
 }
 
-// get-11. C has no replica.
+// get-10. C has no replica.
 static void describes_a_counter(void)
 {
     trio_anew_with(2);

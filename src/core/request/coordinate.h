@@ -48,7 +48,7 @@ struct gr_get_options {
     bool is_locked;   // The key stays locked until this get ends (get-8).
     bool totals;      // The result depends on the number of elements of a paged key.
     bool bare;        // No replica is asked for values, and the result may lack them.
-    bool describes;   // With `bare`, values are still fetched beside increments (get-11).
+    bool describes;   // With `bare`, values are still read beside increments (get-10).
     uint8_t round;    // This is an enum gr_get_round.
     uint8_t awaits;   // Each bit marks a position whose owner must answer.
     const struct gr_clock *required;  // If set, an answer with this clock includes all others.
@@ -82,9 +82,6 @@ void gr_get_on_silence(struct gr_node *node, struct gr_call *call, uint16_t peer
 // Handles a peer's STATE.
 void gr_get_on_message(
     struct gr_node *node, struct gr_call *call, uint16_t peer, const struct gr_message *message);
-// Handles a replica's answer. `member` may be this node.
-void gr_get_on_state(struct gr_node *node, struct gr_call *call, uint16_t member,
-    enum gr_err status, bool unverified, const struct gr_record *record);
 
 // ---- get_source.c ---------------------------------------------------------------------------
 

@@ -209,15 +209,16 @@ static void confirm(struct gr_node *node, uint16_t peer, uint64_t id)
     int own = gr_preference_voted(&get->list, node->config.self);
     int other = gr_preference_voted(&get->list, peer);
     gr_assert(own >= 0 && other >= 0);
-    if (get->state[other] != GR_GET_ASKED)
+    if (!(get->quorum.asked >> other & 1))
         return;
-    struct gr_record same = get->record[own];
-    get->confirmed = get->state[own] == GR_GET_ANSWERED &&
-                     gr_merkle_fingerprint(&same) == get->options.sent.fingerprint;
-    if (get->confirmed)
-        gr_get_on_state(node, &get->call, peer, GR_OK, false, &same);
-    else
-        (void)gr_get_ask(node, get, (uint8_t)other, true); // if the link is down, the get is told
+    // The mark of the peer is unknown (missed-3).
+    struct gr_msg_state same = {.record = get->record[own], .marked = true};
+    get->is_confirmed = gr_get_has_answer(get, own) &&
+                        gr_merkle_fingerprint(&same.record) == get->options.sent.fingerprint;
+    if (get->is_confirmed)
+        gr_get_on_answer(node, get, peer, GR_OK, &same);
+    else if (!gr_get_ask(node, get, (uint8_t)other, true))
+        gr_get_advance(node, get);
 }
 
 void gr_get_batch_on_matched(struct gr_node *node, uint16_t peer, const struct gr_message *message)

@@ -56,8 +56,8 @@ void gr_get_bounded_init(struct gr_node *node, struct gr_get *get)
     struct gr_get_bounded *bounded = gr_arena_new(&get->call.arena, struct gr_get_bounded);
     *bounded = (struct gr_get_bounded){.bound = *get->options.bound,
         .stage = GR_GET_SOURCE,
-        .need = get->need,
-        .pr = get->options.pr};
+        .need = get->quorum.need,
+        .begun = node->now};
     bounded->bound.after = gr_context_copy(&get->call.arena, &bounded->bound.after);
     uint16_t source = bounded->bound.source;
     bounded->position = source == GR_NO_SOURCE ? -1 : gr_preference_voted(&get->list, source);
@@ -75,20 +75,12 @@ void gr_get_bounded_on_state(struct gr_get *get, int position, const struct gr_r
     bool same = bounded->ring != 0 && recency->ring == bounded->ring;
     bounded->same_ring = (uint8_t)((bounded->same_ring & ~(1U << position)) | same << position);
     if (position == bounded->position)
-        bounded->complete.ns = recency->known ? get->asked_at[position].ns - recency->lag.ns : 0;
+        bounded->complete.ns = recency->known ? bounded->begun.ns - recency->lag.ns : 0;
 }
 
 static bool have_all_answered(const struct gr_get *get)
 {
-    bool all = true;
-    for (uint8_t i = 0; i < get->list.n; i++)
-        all &= get->state[i] == GR_GET_ANSWERED;
-    return all;
-}
-
-static bool has_source(const struct gr_get *get)
-{
-    return get->bounded->position >= 0 && get->state[get->bounded->position] == GR_GET_ANSWERED;
+    return gr_need_bits(get->quorum.answered) == get->list.n;
 }
 
 // get_bounded-3.
@@ -97,14 +89,15 @@ static bool keeps_bound(const struct gr_node *node, const struct gr_get *get)
     const struct gr_get_bounded *bounded = get->bounded;
     bool all = have_all_answered(get) && bounded->same_ring == (1U << get->list.n) - 1;
     return bounded->bound.freshness != GR_FRESH_STRICT || all || !GR_RULE(node, STRICT_AT_QUORUM) ||
-           (has_source(get) && is_in_bound(&bounded->bound, bounded->complete));
+           (gr_get_has_answer(get, bounded->position) &&
+               is_in_bound(&bounded->bound, bounded->complete));
 }
 
 static void ask_all(struct gr_get *get)
 {
     get->bounded->stage = GR_GET_ALL;
-    get->need = gr_need_any(get->list.n, get->list.n);
-    get->options.pr = get->list.n;
+    get->quorum.need = gr_need_any(get->list.n, get->list.n);
+    get->quorum.need_owners = get->list.n;
 }
 
 void gr_get_bounded_widen(struct gr_node *node, struct gr_get *get)
@@ -112,32 +105,32 @@ void gr_get_bounded_widen(struct gr_node *node, struct gr_get *get)
     const struct gr_get_bounded *bounded = get->bounded;
     if (bounded->stage != GR_GET_SOURCE ||
         (bounded->bound.freshness == GR_FRESH_STRICT && bounded->position >= 0 &&
-            get->state[bounded->position] == GR_GET_ASKED)) // get_bounded-3
+            (get->quorum.asked >> bounded->position & 1))) // get_bounded-3
         return;
     get->bounded->stage = GR_GET_QUORUM;
-    get->need = bounded->need; // a source that sufficed may not have brought a value
-    get->options.pr = bounded->pr;
+    get->quorum.need = bounded->need; // a source that sufficed may not have brought a value
+    get->quorum.need_owners = get->options.pr;
     if (!keeps_bound(node, get))
         ask_all(get);
 }
 
-enum gr_get_verdict gr_get_bounded_begin(struct gr_node *node, struct gr_get *get)
+bool gr_get_bounded_needs_source(struct gr_node *node, struct gr_get *get)
 {
     struct gr_get_bounded *bounded = get->bounded;
     if (bounded->stage != GR_GET_SOURCE)
-        return GR_GET_GO_ON;
-    uint8_t state = bounded->position < 0 ? GR_GET_FAILED : get->state[bounded->position];
-    if (state == GR_GET_UNASKED || state == GR_GET_ASKED)
-        return state == GR_GET_ASKED ? GR_GET_WAIT : GR_GET_ASK_SOURCE;
-    if (state == GR_GET_ANSWERED && !(get->unverified >> bounded->position & 1) &&
+        return false;
+    int source = bounded->position;
+    if (source >= 0 && ((get->quorum.unasked | get->quorum.asked) >> source & 1))
+        return true;
+    if (gr_get_has_answer(get, source) && !(get->unverified >> source & 1) &&
         gr_get_is_recent(&bounded->bound, bounded->complete) &&
-        gr_get_is_covered(&bounded->bound, &get->record[bounded->position])) {
-        get->need = gr_need_any(get->list.n, 1);
-        get->options.pr = 0;
-        return GR_GET_GO_ON;
+        gr_get_is_covered(&bounded->bound, &get->record[source])) {
+        get->quorum.need = gr_need_any(get->list.n, 1);
+        get->quorum.need_owners = 0;
+    } else {
+        gr_get_bounded_widen(node, get);
     }
-    gr_get_bounded_widen(node, get);
-    return GR_GET_GO_ON;
+    return false;
 }
 
 bool gr_get_bounded_suffices(struct gr_node *node, struct gr_get *get)
@@ -183,7 +176,6 @@ bool gr_get_source_has(const struct gr_node *node, const struct gr_get *get)
 {
     uint16_t source = gr_stamps_source(node, get->partition);
     int position = source == GR_NO_SOURCE ? -1 : gr_preference_voted(&get->list, source);
-    return position >= 0 && get->state[position] == GR_GET_ANSWERED &&
-           has_all_of(&get->record[position], &get->merged) &&
+    return gr_get_has_answer(get, position) && has_all_of(&get->record[position], &get->merged) &&
            has_all_of(&get->merged, &get->record[position]);
 }

@@ -65,37 +65,30 @@ static struct gr_get_extras *extras_of(struct gr_get *get)
     return get->extras;
 }
 
-void gr_combine_on_clock(struct gr_get *get, uint16_t member, const struct gr_clock *clock)
+void gr_combine_on_clock(struct gr_get *get, uint8_t position, const struct gr_clock *clock)
 {
-    int position = gr_preference_voted(&get->list, member);
     struct gr_get_extras *extras = extras_of(get);
-    if (position >= 0) {
-        extras->clock[position] = gr_clock_in_arena(&get->call.arena, clock, NULL);
-        extras->clocks |= (uint8_t)(1U << position);
-    } else if (gr_get_substitute(get, member) != NULL) {
-        extras->hinted = gr_clock_in_arena(&get->call.arena, clock, &extras->hinted);
-        extras->hinted_count++;
-    }
+    extras->clock[position] = gr_clock_in_arena(&get->call.arena, clock, NULL);
+    extras->clocks |= (uint8_t)(1U << position);
 }
 
-void gr_combine_on_pages(struct gr_get *get, uint16_t member, const uint64_t *digest)
+void gr_combine_on_hint_dots(struct gr_get *get, const struct gr_clock *dots)
 {
-    int position = gr_preference_voted(&get->list, member);
-    if (position < 0)
-        return;
+    struct gr_get_extras *extras = extras_of(get);
+    extras->hinted = gr_clock_in_arena(&get->call.arena, dots, &extras->hinted);
+    extras->hinted_count++;
+}
+
+void gr_combine_on_pages(struct gr_get *get, uint8_t position, const uint64_t *digest)
+{
     uint64_t *kept = gr_arena_array(&get->call.arena, uint64_t, GR_PAGES);
     extras_of(get)->digest[position] = memcpy(kept, digest, GR_PAGES * sizeof *kept);
-}
-
-static bool has_answered(const struct gr_get *get, int position)
-{
-    return position >= 0 && get->state[position] == GR_GET_ANSWERED;
 }
 
 static bool any_answer(const struct gr_get *get, bool (*is)(const struct gr_record *record))
 {
     for (int i = 0; i < get->list.n; i++)
-        if (has_answered(get, i) && is(&get->record[i]))
+        if (gr_get_has_answer(get, i) && is(&get->record[i]))
             return true;
     return false;
 }
@@ -130,8 +123,8 @@ static const struct gr_clock *hinted_dots(const struct gr_get *get)
 {
     static const struct gr_clock none;
     int spoke = 0;
-    for (int i = 0; i < get->substitute_count; i++)
-        spoke += get->substitute[i].spoke;
+    for (int i = 0; i < get->fallback_count; i++)
+        spoke += get->fallback[i].has_hints;
     if (spoke == 0)
         return &none;
     return get->extras != NULL && get->extras->hinted_count == spoke ? &get->extras->hinted : NULL;
@@ -148,9 +141,9 @@ static bool includes_all(
 {
     if (includes_clock(clock, get->options.required))
         return true;
-    bool includes = get->stood_in == 0 || includes_clock(clock, hinted_dots(get));
+    bool includes = get->hinted == 0 || includes_clock(clock, hinted_dots(get));
     for (int i = 0; i < get->list.n && includes; i++)
-        includes = !has_answered(get, i) || record == &get->record[i] ||
+        includes = !gr_get_has_answer(get, i) || record == &get->record[i] ||
                    (record != NULL && is_same(record, &get->record[i])) ||
                    includes_clock(clock, clock_of(get, i));
     return includes;
@@ -161,7 +154,7 @@ static const struct gr_clock *join_clocks(struct gr_node *node, const struct gr_
 {
     const struct gr_clock *all = hinted_dots(get);
     for (int i = 0; i < get->list.n && all != NULL; i++) {
-        if (!has_answered(get, i))
+        if (!gr_get_has_answer(get, i))
             continue;
         if (clock_of(get, i) == NULL)
             return NULL;
@@ -184,7 +177,7 @@ static int find_leader(const struct gr_get *get)
 {
     int leader = -1;
     for (int i = 0; i < get->list.n; i++)
-        if (has_answered(get, i) && includes_all(get, &get->record[i], clock_of(get, i)) &&
+        if (gr_get_has_answer(get, i) && includes_all(get, &get->record[i], clock_of(get, i)) &&
             (leader < 0 || is_better(&get->record[i], &get->record[leader])))
             leader = i;
     return leader;
@@ -196,7 +189,7 @@ static int find_reader(const struct gr_get *get)
     int leader = find_leader(get);
     for (int i = 0; i < get->list.n && leader >= 0; i++) {
         const struct gr_record *answer = &get->record[i];
-        if (!has_answered(get, i) || (get->summaries >> i & 1))
+        if (!gr_get_has_answer(get, i) || (get->summaries >> i & 1))
             continue;
         if (includes_all(get, answer, clock_of(get, i)) &&
             gr_folder_census(answer).rows == gr_folder_census(&get->record[leader]).rows)
@@ -209,7 +202,7 @@ static int find_reader(const struct gr_get *get)
 static bool own_includes_all(const struct gr_node *node, const struct gr_get *get)
 {
     int own = gr_preference_voted(&get->list, node->config.self);
-    return includes_all(get, has_answered(get, own) ? &get->record[own] : NULL,
+    return includes_all(get, gr_get_has_answer(get, own) ? &get->record[own] : NULL,
         &node->partition[get->partition].clock);
 }
 
@@ -224,7 +217,7 @@ struct gr_record gr_combine_parts(struct gr_node *node, const struct gr_get *get
     bool omits_hints = false;
     for (int i = 0; i < 2 * get->list.n; i++) {
         int at = i / 2;
-        if (i % 2 == 0 ? !has_answered(get, at) : !(get->stood_in >> at & 1))
+        if (i % 2 == 0 ? !gr_get_has_answer(get, at) : !(get->hinted >> at & 1))
             continue;
         const struct gr_record *answer = i % 2 == 0 ? &get->record[at] : &get->hints[at];
         struct gr_record part = gr_folder_part(&node->scratch, answer, &scope);
@@ -276,10 +269,11 @@ static bool all_tell(struct gr_node *node, const struct gr_get *get, const struc
     struct gr_value value = gr_value_of(&node->scratch, merged, node->wall);
     for (int i = 0; i < get->list.n; i++) {
         const struct gr_record *answer = &get->record[i];
-        if (has_answered(get, i) && !(gr_record_is_part(answer) && gr_value_tells(answer, &value)))
+        if (gr_get_has_answer(get, i) &&
+            !(gr_record_is_part(answer) && gr_value_tells(answer, &value)))
             return false;
-        for (int k = 0; k < get->list.n && has_answered(get, i); k++)
-            if ((get->stood_in >> k & 1) &&
+        for (int k = 0; k < get->list.n && gr_get_has_answer(get, i); k++)
+            if ((get->hinted >> k & 1) &&
                 (!gr_context_includes(&answer->context, &get->hints[k].context) ||
                     gr_folder_census(&get->hints[k]).rows >=
                         answer->folder->rest.count[value.type]))

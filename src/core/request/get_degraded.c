@@ -20,11 +20,10 @@
 static bool may_degrade(const struct gr_node *node, const struct gr_get *get)
 {
     const struct gr_get_options *options = &get->options;
-    bool is_strict = options->is_strict || options->pr > 0 || options->r == GR_QUORUM_EACH ||
+    bool is_strict = options->is_strict || get->quorum.need_owners > 0 ||
+                     options->r == GR_QUORUM_EACH ||
                      (options->bound != NULL && options->bound->freshness != GR_FRESH_BOUNDED);
-    if (get->answered || options->explain)
-        return false;
-    return (!is_strict || !GR_RULE(node, STRICT_DEGRADED)) && get->need.count == 1 &&
+    return (!is_strict || !GR_RULE(node, STRICT_DEGRADED)) && get->quorum.need.count == 1 &&
            GR_RULE(node, NEVER_DEGRADED);
 }
 
@@ -35,16 +34,15 @@ static uint8_t find_unreachable(struct gr_node *node, const struct gr_get *get, 
     bool waits = false;
     for (uint8_t i = 0; i < get->list.n; i++) {
         uint16_t voter = get->list.voter[i];
-        bool is_asked = get->state[i] == GR_GET_ASKED;
         if (!(positions >> i & 1))
             continue;
         if (!gr_reach_is_reachable(node, voter)) {
             unreachable |= (uint8_t)(1U << i);
             continue;
         }
-        waits |= get->state[i] != GR_GET_FAILED || get->error[i] == GR_ERR_BUSY ||
+        waits |= !(get->quorum.failed >> i & 1) || get->error[i] == GR_ERR_BUSY ||
                  (get->disputed >> i & 1);
-        if (is_asked && gr_instant_reached(node->now, gr_get_hedge_at(node, get, i)))
+        if (gr_get_is_late(node, get, i))
             gr_reach_suspect(node, voter);
     }
     return waits ? 0 : unreachable;
@@ -55,26 +53,27 @@ static bool has_searched(const struct gr_node *node, const struct gr_get *get, u
 {
     const struct gr_fallbacks *walk = &get->walk[position];
     int empty = 0;
-    for (int i = 0; i < get->substitute_count; i++)
-        empty += get->substitute[i].position == position && get->substitute[i].is_empty;
-    return empty >= get->list.n || (get->need.by_site && walk->away) ||
-           (get->voted >> position & 1) ||
+    for (int i = 0; i < get->fallback_count; i++)
+        empty += get->fallback[i].position == position && get->fallback[i].is_empty;
+    return empty >= get->list.n || (get->quorum.need.by_site && walk->away) ||
+           (get->quorum.voted >> position & 1) ||
            (walk->ended && !gr_get_awaits_fallback(node, get, position));
 }
 
-static bool has_answered(const struct gr_get_substitute *fallback)
+static bool has_answered(const struct gr_get_fallback *fallback)
 {
-    return fallback->is_empty || fallback->spoke;
+    return fallback->is_empty || fallback->has_hints;
 }
 
 // get_degraded-1. The fallback nodes that have answered. `site` is a member at the quorum's site.
 static uint8_t count_fallbacks(const struct gr_node *node, const struct gr_get *get, uint16_t site)
 {
-    const struct gr_get_substitute *asked = get->substitute;
+    const struct gr_get_fallback *asked = get->fallback;
     uint8_t count = 0;
-    for (int i = 0; i < get->substitute_count; i++) {
-        bool counts = has_answered(&asked[i]) &&
-                      (!get->need.by_site || gr_ring_same_site(node->ring, asked[i].member, site));
+    for (int i = 0; i < get->fallback_count; i++) {
+        bool counts =
+            has_answered(&asked[i]) &&
+            (!get->quorum.need.by_site || gr_ring_same_site(node->ring, asked[i].member, site));
         for (int k = 0; k < i; k++) // it may have been asked for several positions
             counts &= asked[k].member != asked[i].member || !has_answered(&asked[k]);
         count += counts;
@@ -96,14 +95,14 @@ static bool check_lone_answer(struct gr_node *node, struct gr_get *get, uint8_t 
 // get_degraded-6. A command that proceeds without a quorum would only lose time.
 static bool add_remote_owner(struct gr_node *node, struct gr_get *get, uint8_t owners)
 {
-    struct gr_group *local = &get->need.group[0];
+    struct gr_group *local = &get->quorum.need.group[0];
     uint8_t remote = (uint8_t)(((1U << get->list.n) - 1) & ~local->positions);
     bool overlaps = gr_need_bits(owners) + local->least > gr_need_bits(local->positions);
     if (remote == 0 || !overlaps || get->options.anyhow || !GR_RULE(node, REMOTE_UNASKED))
         return false;
     local->least--;
-    gr_assert(gr_need_met(&get->need, owners));
-    get->need.group[get->need.count++] = (struct gr_group){remote, 1};
+    gr_assert(gr_need_met(&get->quorum.need, owners));
+    get->quorum.need.group[get->quorum.need.count++] = (struct gr_group){remote, 1};
     get->is_degraded = true;
     return true;
 }
@@ -111,13 +110,13 @@ static bool add_remote_owner(struct gr_node *node, struct gr_get *get, uint8_t o
 // get_degraded-6. A late answer from the local site makes the remote owner unnecessary.
 static bool drop_remote_owner(const struct gr_node *node, struct gr_get *get, uint8_t owners)
 {
-    struct gr_group *local = &get->need.group[0];
+    struct gr_group *local = &get->quorum.need.group[0];
     if (gr_need_bits(owners) +
             count_fallbacks(node, get, get->list.voter[__builtin_ctz(local->positions)]) <=
         local->least)
         return false;
     local->least++;
-    get->need.count = 1;
+    get->quorum.need.count = 1;
     get->is_degraded = false;
     return true;
 }
@@ -132,18 +131,18 @@ static bool is_partial_value(const struct gr_record *hint)
 
 bool gr_get_needs_owner(struct gr_node *node, const struct gr_get *get)
 {
-    gr_assert(get->stood_in != 0);
+    gr_assert(get->hinted != 0);
     bool is_partial = false, is_slow = false;
     bool suffices = node->config.is_available || get->options.anyhow || get->options.takes_part;
     for (uint8_t i = 0; i < get->list.n; i++) {
         is_partial |= is_partial_value(&get->hints[i]);
         suffices |= gr_record_replaces_key(&get->hints[i]);
     }
-    if (!is_partial || gr_get_positions(get, GR_GET_ANSWERED) != 0)
+    if (!is_partial || get->quorum.answered != 0)
         return false;
     for (uint8_t i = 0; i < get->list.n; i++) {
-        is_slow |= get->state[i] == GR_GET_FAILED && get->error[i] == GR_ERR_BUSY;
-        if (get->state[i] == GR_GET_ASKED && gr_reach_is_reachable(node, get->list.voter[i])) {
+        is_slow |= (get->quorum.failed >> i & 1) && get->error[i] == GR_ERR_BUSY;
+        if ((get->quorum.asked >> i & 1) && gr_reach_is_reachable(node, get->list.voter[i])) {
             gr_reach_suspect(node, get->list.voter[i]);
             is_slow = true;
         }
@@ -153,13 +152,13 @@ bool gr_get_needs_owner(struct gr_node *node, const struct gr_get *get)
 
 bool gr_get_degrade(struct gr_node *node, struct gr_get *get)
 {
-    if (get->substitute_count == 0 && !get->need.by_site)
+    if (get->fallback_count == 0 && !get->quorum.need.by_site)
         return false;
-    const struct gr_group *group = &get->need.group[0];
-    uint8_t owners = gr_get_positions(get, GR_GET_ANSWERED) & group->positions;
-    uint8_t counted = gr_get_counted(get) & group->positions;
-    if (get->is_degraded && get->need.count > 1)
-        return !get->answered && drop_remote_owner(node, get, owners);
+    const struct gr_group *group = &get->quorum.need.group[0];
+    uint8_t owners = get->quorum.answered & group->positions;
+    uint8_t counted = gr_read_quorum_counted(&get->quorum) & group->positions;
+    if (get->is_degraded && get->quorum.need.count > 1)
+        return drop_remote_owner(node, get, owners);
     if (owners == 0 || gr_need_bits(counted) >= group->least || !may_degrade(node, get))
         return false;
     uint8_t missing = group->least - gr_need_bits(counted);
@@ -176,7 +175,7 @@ bool gr_get_degrade(struct gr_node *node, struct gr_get *get)
         return add_remote_owner(node, get, owners);
     if (check_lone_answer(node, get, owners)) {
         gr_probe(&node->probes, GR_PROBE_GET_DEGRADED);
-        get->replaced |= replaced;
+        get->quorum.replaced |= replaced;
         get->is_degraded = true;
     }
     return true;

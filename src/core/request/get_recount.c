@@ -61,7 +61,7 @@ static void on_read(struct gr_node *node, const struct gr_asker *asker,
 static void compare_tables(struct attempt *now, const struct gr_get *get)
 {
     now->list = get->list;
-    now->owners = now->bases = gr_get_positions(get, GR_GET_ANSWERED);
+    now->owners = now->bases = get->quorum.answered;
     now->is_void = now->owners == 0;
     const uint64_t *first = NULL;
     bool all = false;
@@ -162,9 +162,9 @@ static struct gr_record merge_last(
     }
     struct gr_census rest = merged.folder == NULL ? (struct gr_census){0} : merged.folder->rest;
     for (int i = 0; i < get->list.n; i++) {
-        if (i != now->base && get->state[i] == GR_GET_ANSWERED)
+        if (i != now->base && gr_get_has_answer(get, i))
             merged = gr_change_overlay(arena, &merged, &get->record[i], &names);
-        if (get->stood_in >> i & 1)
+        if (get->hinted >> i & 1)
             merged = gr_change_overlay(arena, &merged, &get->hints[i], &names);
     }
     if (corrects && !now->is_void)
@@ -185,7 +185,7 @@ struct gr_record gr_recount_combine(struct gr_node *node, const struct gr_get *g
         now->is_void = get->list.voter[i] != now->list.voter[i] && (now->owners >> i & 1);
     if (now->is_void)
         return GR_RECORD_NOTHING;
-    gr_assert((now->owners & ~gr_get_positions(get, GR_GET_ANSWERED)) == 0); // get_recount-1
+    gr_assert((now->owners & ~get->quorum.answered) == 0); // get_recount-1
     if (now->stage == LAST)
         return merge_last(node, now, get);
     struct gr_record merged = gr_combine_parts(node, get);

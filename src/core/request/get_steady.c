@@ -32,7 +32,7 @@ int gr_get_steady_peer(
     return best;
 }
 
-bool gr_get_steady_start(struct gr_node *node, struct gr_get *get)
+void gr_get_steady_start(struct gr_node *node, struct gr_get *get)
 {
     const struct gr_get_options *options = &get->options;
     int own = gr_preference_voted(&get->list, node->config.self);
@@ -43,33 +43,30 @@ bool gr_get_steady_start(struct gr_node *node, struct gr_get *get)
     if (options->explain || options->bound != NULL || options->r != 2 || options->pr > 0 ||
         options->awaits != 0 || options->round == GR_GET_RECOUNTS || other < 0 ||
         !gr_replica_glance(node, &get->key, &options->scope, false, &shown))
-        return false;
+        return;
     get->record[own] = gr_record_copy(&get->call.arena, &shown, false);
-    get->state[own] = GR_GET_ANSWERED;
+    gr_read_quorum_set(&get->quorum, (uint8_t)own, GR_READ_ANSWERED);
     if (options->scope.flags & GR_SCOPE_CLOCK) // get_combine-1
-        gr_combine_on_clock(get, node->config.self, &node->partition[get->partition].clock);
+        gr_combine_on_clock(get, (uint8_t)own, &node->partition[get->partition].clock);
     get->unverified = (uint8_t)(gr_unverified(node, get->partition) << own);
     get->unmarked = (uint8_t)(1U << own);
     get->asked_values = true;
-    get->state[other] = GR_GET_ASKED;
     if (options->sent.id != 0) {
         gr_call_rename(node, &get->call, options->sent.id);
+        gr_read_quorum_set(&get->quorum, (uint8_t)other, GR_READ_ASKED);
         get->asked_at[other] = options->sent.at;
     } else if (!gr_get_ask(node, get, (uint8_t)other, true)) {
-        get->state[other] = GR_GET_FAILED;
-        get->error[other] = GR_ERR_BUSY;
-        return false;
+        return;
     }
-    get->steady = true;
+    get->phase = GR_GET_STEADY;
     struct gr_instant hedge = gr_get_hedge_at(node, get, (uint8_t)other), end = get->call.deadline;
     gr_timer_set(&node->timers, &get->call.timer, hedge.ns < end.ns ? hedge : end);
-    return true;
 }
 
 bool gr_get_steady_end(struct gr_node *node, struct gr_get *get, const struct gr_record *other)
 {
     int position = gr_preference_voted(&get->list, node->config.self);
-    gr_assert(position >= 0 && get->state[position] == GR_GET_ANSWERED);
+    gr_assert(gr_get_has_answer(get, position));
     const struct gr_record *own = &get->record[position];
     bool same = own->count == other->count && own->folder == NULL && other->folder == NULL;
     for (uint32_t i = 0; i < own->count && same; i++)
