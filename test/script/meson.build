@@ -75,6 +75,8 @@ script_names = [
     'get_unverified',
     'get_handed_over',
     'get_hedges',
+    'get_awaits_value',
+    'get_loses_lone_owner',
     'get_keeps_late',
     'get_leaves_out',
     'get_lagging',

@@ -294,6 +294,8 @@ void show_result(struct text *text, struct words *words, const struct gr_result 
         text_add(text, " reached=%d", r->reached);
     if (votes && r->primaries != r->acks && r->outcome != GR_REJECTED)
         text_add(text, " primaries=%d", r->primaries);
+    if (r->op == GR_OP_GET && r->degraded)
+        text_add(text, " degraded");
     if ((r->written || r->outcome == GR_INDETERMINATE) && r->durable != r->acks)
         text_add(text, " synced=%d", r->durable);
     if (r->aborted)

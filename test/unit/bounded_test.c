@@ -140,6 +140,16 @@ static void source_of_a_strict_read_is_not_hedged(void)
     trio_check(gr_node_stats(trio_node(C)).memory == 0, "the call has ended");
 }
 
+// get_bounded-3, get_source-1.
+static void silent_source_is_replaced(void)
+{
+    trio_anew_with(2);
+    begin_bounded();
+    trio_mute(A, true);
+    trio_expect(C, "GR.GET k R 1 MAXAGE 60000", "-STALE");
+    expect_values(C, "GR.GET k R 1 MAXAGE 60000", "[old]]");
+}
+
 // get_bounded-2. The slow source suffices, but the other owner has shown a newer value and is slow too.
 static void slow_value_after_the_source(void)
 {
@@ -351,6 +361,7 @@ int main(void)
         {"a node that is no owner asks one", other_source, 2, {0}},
         {"a slow source is hedged", slow_source, 1, {0}},
         {"a strict read waits for its source", slow_source_of_a_strict_read, 1, {0}},
+        {"a strict read replaces a silent source", silent_source_is_replaced, 2, {0}},
         {"a widened read needs its quorum", slow_value_after_the_source, 2, {0}},
         {"a strict read waits for a slow value", slow_value_of_a_strict_read, 2, {0}},
         {"a strict read asks only its slow source", source_of_a_strict_read_is_not_hedged, 2, {0}},

@@ -16,7 +16,7 @@ enum { STATES = 200'000, SITES = 2, STEPS = GR_READ_LOST + 1 };
 struct position {
     enum gr_read_state owner;
     int site;
-    bool is_up, is_late, is_required;
+    bool is_up, is_late, is_overdue, is_required, owes_value;
     bool has_vote, has_near_vote; // A fallback node has cast it.
     bool is_covered, is_fallback_late;
 };
@@ -44,6 +44,8 @@ static struct model random_model(struct gr_random *random)
         at->site = model.by_site && i > 0 && toss(random, 2);
         at->is_up = !toss(random, 4);
         at->is_late = at->owner == GR_READ_ASKED && toss(random, 2);
+        at->is_overdue = at->is_late && toss(random, 2);
+        at->owes_value = at->owner == GR_READ_ASKED && toss(random, 4);
         at->is_required = toss(random, 12);
         at->has_vote = toss(random, 6);
         at->has_near_vote = at->has_vote && toss(random, 2);
@@ -75,14 +77,19 @@ static struct gr_read_quorum quorum_of(const struct model *model, struct gr_read
         required |= (uint8_t)(model->at[i].is_required << i);
         ret_nodes->up |= (uint8_t)(model->at[i].is_up << i);
         ret_nodes->late |= (uint8_t)(model->at[i].is_late << i);
+        ret_nodes->overdue |= (uint8_t)(model->at[i].is_overdue << i);
         ret_nodes->late_fallbacks |= (uint8_t)(model->at[i].is_fallback_late << i);
     }
     struct gr_read_quorum quorum =
         gr_read_quorum_make(model->n, &need, model->need_owners, required);
     for (uint8_t i = 0; i < model->n; i++) {
         const struct position *at = &model->at[i];
-        gr_read_quorum_set(&quorum, i, GR_READ_ANSWERED); // An owner can be asked again (get-6).
-        gr_read_quorum_set(&quorum, i, at->owner);
+        gr_read_quorum_set(&quorum, i, GR_READ_ANSWERED);
+        gr_read_quorum_withdraw(&quorum, i);
+        if (!at->owes_value) {
+            gr_read_quorum_set(&quorum, i, GR_READ_FAILED);
+            gr_read_quorum_set(&quorum, i, at->owner);
+        }
         if (at->is_covered)
             gr_read_quorum_ask_fallback(&quorum, i);
         gr_read_quorum_ask_fallback(&quorum, i);
@@ -141,10 +148,24 @@ static bool can_be_asked(const struct position *at)
     return at->owner == GR_READ_UNASKED && at->is_up;
 }
 
+// read_quorum-3.
+static bool awaits_value(const struct model *model)
+{
+    struct model without_hints = *model;
+    for (int i = 0; i < model->n; i++)
+        without_hints.at[i].has_vote = without_hints.at[i].has_near_vote = false;
+    bool needs_hints = lack(&without_hints, NONE) > 0;
+    for (int i = 0; i < model->n; i++)
+        if (model->at[i].owes_value &&
+            !(needs_hints ? model->at[i].is_overdue : model->at[i].is_late))
+            return true;
+    return false;
+}
+
 static enum gr_read_step step_of(const struct model *model)
 {
     if (suffices(model, NONE))
-        return GR_READ_ENOUGH;
+        return awaits_value(model) ? GR_READ_WAIT : GR_READ_ENOUGH;
     if (!suffices(model, ALL_POSSIBLE))
         return GR_READ_LOST;
     if (!suffices(model, OPEN))
@@ -204,7 +225,7 @@ static void empty_fallback_counts_beside_an_owner(void ** /*state*/)
     gr_read_quorum_set(&quorum, 0, GR_READ_ANSWERED);
     quorum.replaced = 0b010;
     assert_true(gr_read_quorum_is_met(&quorum));
-    assert_int_equal(gr_read_quorum_vacant(&quorum), 0b100);
+    assert_int_equal(gr_read_quorum_vacant(&quorum, &(struct gr_read_nodes){}), 0b100);
     gr_read_quorum_set(&quorum, 0, GR_READ_ASKED);
     assert_int_equal(gr_read_quorum_counted(&quorum), 0);
 }

@@ -7,6 +7,8 @@
 //       for PR. Required owners come first, and then those that bring R nearer.
 //   read_quorum-2  Several nodes can be late at once. A read asks further nodes until it does not
 //       depend on a late one.
+//   read_quorum-3  An owner that owes a value has shown a version that the others lack. Other owners replace it only
+//       once it is late, and fallback nodes only once it is overdue.
 #include "core/data/read_quorum.h"
 
 static uint8_t all_positions(const struct gr_read_quorum *quorum)
@@ -38,6 +40,14 @@ void gr_read_quorum_set(struct gr_read_quorum *quorum, uint8_t position, enum gr
     quorum->asked = with_bit(quorum->asked, bit, state == GR_READ_ASKED);
     quorum->answered = with_bit(quorum->answered, bit, state == GR_READ_ANSWERED);
     quorum->failed = with_bit(quorum->failed, bit, state == GR_READ_FAILED);
+    quorum->owing &= quorum->asked;
+}
+
+void gr_read_quorum_withdraw(struct gr_read_quorum *quorum, uint8_t position)
+{
+    gr_assert(quorum->answered >> position & 1);
+    gr_read_quorum_set(quorum, position, GR_READ_ASKED);
+    quorum->owing |= (uint8_t)(1U << position);
 }
 
 void gr_read_quorum_ask_fallback(struct gr_read_quorum *quorum, uint8_t position)
@@ -94,11 +104,20 @@ static bool depends_on_late(const struct gr_read_quorum *quorum, const struct gr
            ((quorum->unasked & nodes->up) != 0 && gr_need_bits(owners) < quorum->need_owners);
 }
 
+// read_quorum-3.
+static bool awaits_value(const struct gr_read_quorum *quorum, const struct gr_read_nodes *nodes)
+{
+    if (quorum->owing == 0)
+        return false;
+    bool owners_suffice = gr_need_met(&quorum->need, quorum->answered);
+    return (quorum->owing & ~(owners_suffice ? nodes->late : nodes->overdue)) != 0;
+}
+
 enum gr_read_step gr_read_quorum_next(
     const struct gr_read_quorum *quorum, const struct gr_read_nodes *nodes)
 {
     if (gr_read_quorum_is_met(quorum))
-        return GR_READ_ENOUGH;
+        return awaits_value(quorum, nodes) ? GR_READ_WAIT : GR_READ_ENOUGH;
     uint8_t owners = quorum->answered | quorum->asked;
     if (!are_enough_owners(quorum, owners | (quorum->unasked & (nodes->up | quorum->required))))
         return GR_READ_LOST;
@@ -131,7 +150,10 @@ uint8_t gr_read_quorum_candidates(const struct gr_read_quorum *quorum, uint8_t u
     return lacking == 0 || quorum->need_owners > 0 || lacks_owner ? spare : 0;
 }
 
-uint8_t gr_read_quorum_vacant(const struct gr_read_quorum *quorum)
+uint8_t gr_read_quorum_vacant(
+    const struct gr_read_quorum *quorum, const struct gr_read_nodes *nodes)
 {
-    return useful(quorum) & (uint8_t)~gr_read_quorum_filled(quorum);
+    uint8_t awaited =
+        (quorum->asked & ~nodes->overdue) | (quorum->covered & ~nodes->late_fallbacks);
+    return useful(quorum) & (uint8_t)~(gr_read_quorum_filled(quorum) | awaited);
 }

@@ -13,6 +13,7 @@ struct gr_read_quorum {
     uint8_t need_owners;                      // PR
     uint8_t required;                         // The owners of these positions must answer.
     uint8_t unasked, asked, answered, failed; // Each position is in one of these sets.
+    uint8_t owing;    // These have answered without a needed value, and were asked again (get-6).
     uint8_t voted;    // A fallback node has voted for these positions (hint-4).
     uint8_t near;     // It did so at the site of the position.
     uint8_t replaced; // An empty fallback node counts for these (get_degraded-1).
@@ -25,13 +26,14 @@ struct gr_read_nodes {
     uint8_t up;             // The owner can be asked.
     uint8_t late;           // The owner was asked, and its hedge delay has passed.
     uint8_t late_fallbacks; // The same is true for every fallback node that may still answer.
+    uint8_t overdue;        // The owner is so late that a fallback node may replace it (reach-5).
 };
 
 enum gr_read_step {
     GR_READ_ENOUGH, // The answers make a quorum.
     GR_READ_ASK,    // They make none even if every open question is answered.
     GR_READ_HEDGE,  // They make none unless a late node answers.
-    GR_READ_WAIT,   // The nodes that are not late suffice, or no other node could replace them.
+    GR_READ_WAIT,   // No further question would help now.
     GR_READ_LOST,   // Too few owners can answer, and fallback nodes cannot make up for that.
 };
 
@@ -39,6 +41,8 @@ enum gr_read_step {
 struct gr_read_quorum gr_read_quorum_make(
     uint8_t n, const struct gr_need *need, uint8_t need_owners, uint8_t required);
 void gr_read_quorum_set(struct gr_read_quorum *quorum, uint8_t position, enum gr_read_state state);
+// The owner's answer lacks a needed value. It no longer counts, and the owner is asked again.
+void gr_read_quorum_withdraw(struct gr_read_quorum *quorum, uint8_t position);
 void gr_read_quorum_ask_fallback(struct gr_read_quorum *quorum, uint8_t position);
 // A fallback node that was asked has answered or failed. `by` matters only if it votes.
 void gr_read_quorum_end_fallback(
@@ -49,8 +53,9 @@ enum gr_read_step gr_read_quorum_next(
 // For GR_READ_ASK and GR_READ_HEDGE. Returns the positions whose owners are equally useful to ask
 // next. If there are none, only a fallback node can help.
 uint8_t gr_read_quorum_candidates(const struct gr_read_quorum *quorum, uint8_t up);
-// Returns the positions for which a fallback node could help.
-uint8_t gr_read_quorum_vacant(const struct gr_read_quorum *quorum);
+// Returns the positions for which a fallback node may be asked now.
+uint8_t gr_read_quorum_vacant(
+    const struct gr_read_quorum *quorum, const struct gr_read_nodes *nodes);
 // Returns the positions whose answers count toward R.
 uint8_t gr_read_quorum_counted(const struct gr_read_quorum *quorum);
 bool gr_read_quorum_is_met(const struct gr_read_quorum *quorum);

@@ -83,14 +83,15 @@ static enum outcome seek_quorum(struct gr_node *node, struct gr_get *get)
 {
     struct gr_read_nodes nodes = gr_get_nodes(node, get);
     enum gr_read_step next = gr_read_quorum_next(&get->quorum, &nodes);
-    if (!GR_RULE(node, ONE_READ) && gr_read_quorum_filled(&get->quorum) != 0)
+    if (!GR_RULE(node, ONE_READ) && get->bounded == NULL &&
+        gr_read_quorum_filled(&get->quorum) != 0)
         next = GR_READ_ENOUGH;
     if (!GR_RULE(node, NEEDLESS_REFUSAL) && next == GR_READ_ASK &&
         gr_need_bits(nodes.up) < get->list.n)
         next = GR_READ_LOST;
     if (next == GR_READ_ENOUGH)
         return conclude(node, get);
-    if ((next == GR_READ_ASK || next == GR_READ_HEDGE) && gr_get_ask_next(node, get, nodes.up)) {
+    if ((next == GR_READ_ASK || next == GR_READ_HEDGE) && gr_get_ask_next(node, get, &nodes)) {
         if (next == GR_READ_HEDGE) {
             gr_probe(&node->probes, GR_PROBE_GET_HEDGED);
             gr_hedge_spend(node);
@@ -102,6 +103,17 @@ static enum outcome seek_quorum(struct gr_node *node, struct gr_get *get)
     if (get->disputed != 0 || (next != GR_READ_LOST && gr_read_quorum_is_open(&get->quorum)))
         return WAITS;
     return fail(node, get, GR_ERR_READ_QUORUM);
+}
+
+// get_bounded-3. A late source is pinged, so that later reads choose another if it is silent.
+static enum outcome await_source(struct gr_node *node, struct gr_get *get)
+{
+    uint8_t source = (uint8_t)get->bounded->position;
+    if (gr_get_ask_best(node, get, get->quorum.unasked & 1U << source))
+        return CONTINUES;
+    if (gr_get_is_late(node, get, source))
+        gr_reach_suspect(node, get->list.voter[source]);
+    return WAITS;
 }
 
 // Such a get asks every owner that is up, and no fallback node.
@@ -138,9 +150,7 @@ static enum outcome step(struct gr_node *node, struct gr_get *get)
     if (get->unverified != 0)
         gr_get_check_unverified(node, get);
     if (get->bounded != NULL && gr_get_bounded_needs_source(node, get))
-        return gr_get_ask_best(node, get, get->quorum.unasked & 1U << get->bounded->position)
-                   ? CONTINUES
-                   : WAITS;
+        return await_source(node, get);
     return seek_quorum(node, get);
 }
 

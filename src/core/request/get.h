@@ -78,12 +78,11 @@ struct gr_get {
     struct gr_get_bounded *bounded; // This is NULL unless the get is a bounded read.
     bool is_advancing;              // gr_get_advance is running.
     bool is_degraded;
-    bool is_confirmed;   // A peer has only confirmed this node's siblings (get_batch-4).
-    bool summarizes;     // get_combine-5
-    bool asked_values;   // A replica was asked for the values.
-    uint8_t summaries;   // These positions were asked for a summary.
-    uint8_t owes_values; // These were asked again (get-6).
-    uint8_t unverified;  // These have answered from an unverified replica.
+    bool is_confirmed;  // A peer has only confirmed this node's siblings (get_batch-4).
+    bool summarizes;    // get_combine-5
+    bool asked_values;  // A replica was asked for the values.
+    uint8_t summaries;  // These positions were asked for a summary.
+    uint8_t unverified; // These have answered from an unverified replica.
     uint8_t disputed; // These have failed for that reason, and are asked again at retry_at (get-5).
     uint8_t unmarked; // These have answered without a mark (missed-3).
     uint8_t confirmed_by; // These have shown options.stamp (term-3).
@@ -151,7 +150,7 @@ bool gr_get_ask(struct gr_node *node, struct gr_get *get, uint8_t position, bool
 // Asks the preferred one of these unasked positions. Returns false if there is none.
 bool gr_get_ask_best(struct gr_node *node, struct gr_get *get, unsigned positions);
 // Asks one more owner or fallback node. Returns false if none can be asked now.
-bool gr_get_ask_next(struct gr_node *node, struct gr_get *get, uint8_t up);
+bool gr_get_ask_next(struct gr_node *node, struct gr_get *get, const struct gr_read_nodes *nodes);
 // get-6. Asks one replica again. Returns false if no answer shows a value that `merged` lacks.
 bool gr_get_ask_for_values(struct gr_node *node, struct gr_get *get);
 // get-8.

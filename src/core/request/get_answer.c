@@ -90,10 +90,9 @@ static enum gr_get_taken take_from_owner(struct gr_node *node, struct gr_get *ge
     uint16_t member = get->list.voter[position];
     if (!(get->quorum.asked >> position & 1))
         return GR_GET_IGNORED;
-    if (status == GR_OK && (get->owes_values >> position & 1) &&
+    if (status == GR_OK && (get->quorum.owing >> position & 1) &&
         !gr_record_complete(&state->record))
         return GR_GET_IGNORED; // get-6. This answers an earlier question.
-    set_bit(&get->owes_values, position, false);
     if (member != node->config.self)
         gr_peer_answered(node, member, GR_ASK_READ, get->asked_at[position]);
     if (status != GR_OK) {

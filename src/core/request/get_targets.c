@@ -61,7 +61,11 @@ struct gr_read_nodes gr_get_nodes(const struct gr_node *node, const struct gr_ge
     struct gr_read_nodes nodes = {};
     for (uint8_t i = 0; i < get->list.n; i++) {
         nodes.up |= (uint8_t)(gr_node_peer_up(node, get->list.voter[i]) << i);
-        nodes.late |= (uint8_t)(gr_get_is_late(node, get, i) << i);
+        if (gr_get_is_late(node, get, i)) {
+            nodes.late |= (uint8_t)(1U << i);
+            nodes.overdue |=
+                (uint8_t)(gr_instant_reached(node->now, fallback_at(node, get, i)) << i);
+        }
         if ((get->quorum.covered >> i & 1) && !gr_get_awaits_fallback(node, get, i))
             nodes.late_fallbacks |= (uint8_t)(1U << i);
     }
@@ -94,9 +98,9 @@ struct gr_instant gr_get_due_at(const struct gr_node *node, const struct gr_get 
     struct gr_instant due = get->call.deadline;
     if (get->phase == GR_GET_REPLIED)
         return due;
-    bool has_spare = get->quorum.unasked != 0 || node->ring->member_count > get->list.n ||
-                     get->options.r == GR_QUORUM_LOCAL;
-    for (uint8_t i = 0; i < get->list.n && has_spare; i++)
+    bool can_replace = (get->quorum.unasked | get->quorum.owing) != 0 ||
+                       node->ring->member_count > get->list.n || get->options.r == GR_QUORUM_LOCAL;
+    for (uint8_t i = 0; i < get->list.n && can_replace; i++)
         if (get->quorum.asked >> i & 1)
             bring_forward(node, &due, fallback_at(node, get, i));
     for (int i = 0; i < get->fallback_count; i++)
@@ -198,7 +202,7 @@ bool gr_get_ask_for_values(struct gr_node *node, struct gr_get *get)
             if (shown == NULL || !shown->bare)
                 continue;
             gr_probe(&node->probes, GR_PROBE_GET_ASKED_AGAIN);
-            get->owes_values |= (uint8_t)(1U << i);
+            gr_read_quorum_withdraw(&get->quorum, i);
             (void)gr_get_ask(node, get, i, false);
             return true;
         }
@@ -309,27 +313,23 @@ static bool ask_fallback_for(struct gr_node *node, struct gr_get *get, uint8_t p
     return false;
 }
 
-static bool ask_fallback(struct gr_node *node, struct gr_get *get)
+static bool ask_fallback(
+    struct gr_node *node, struct gr_get *get, const struct gr_read_nodes *nodes)
 {
     // A late owner must be found silent before the deadline (reach-1), so each is pinged now.
     for (uint8_t i = 0; i < get->list.n; i++)
-        if (gr_get_is_late(node, get, i))
+        if (nodes->late >> i & 1)
             gr_reach_suspect(node, get->list.voter[i]);
-    uint8_t vacant = gr_read_quorum_vacant(&get->quorum);
-    for (uint8_t i = 0; i < get->list.n; i++) {
-        if (!(vacant >> i & 1) || get->walk[i].ended || gr_get_awaits_fallback(node, get, i))
-            continue;
-        bool awaits_owner = (get->quorum.asked >> i & 1) &&
-                            !gr_instant_reached(node->now, fallback_at(node, get, i));
-        if (!awaits_owner && ask_fallback_for(node, get, i))
+    uint8_t vacant = gr_read_quorum_vacant(&get->quorum, nodes);
+    for (uint8_t i = 0; i < get->list.n; i++)
+        if ((vacant >> i & 1) && !get->walk[i].ended && ask_fallback_for(node, get, i))
             return true;
-    }
     return false;
 }
 
-bool gr_get_ask_next(struct gr_node *node, struct gr_get *get, uint8_t up)
+bool gr_get_ask_next(struct gr_node *node, struct gr_get *get, const struct gr_read_nodes *nodes)
 {
     gr_assert(get->phase == GR_GET_ASKING);
-    return gr_get_ask_best(node, get, gr_read_quorum_candidates(&get->quorum, up)) ||
-           ask_fallback(node, get);
+    return gr_get_ask_best(node, get, gr_read_quorum_candidates(&get->quorum, nodes->up)) ||
+           ask_fallback(node, get, nodes);
 }
