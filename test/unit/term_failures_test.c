@@ -169,6 +169,19 @@ static void misses_w_after_n_has_shrunk(void)
     trio_check(is_stored(A, "k"), "the write has taken effect");
 }
 
+// execute_reply-4. The write is sent to the replicas while N is 1.
+static void misses_w_after_n_has_returned(void)
+{
+    begin_slow_proposal();
+    trio_ring("A", "ABC");
+    trio_hold_syncs(true);
+    trio_pass(TRIO_DELAY_MS);
+    trio_check(!has_reply(A), "the write is not settled yet");
+    trio_ring("ABC", "ABC");
+    trio_expect(A, "", "-INCOMPLETE");
+    trio_hold_syncs(false);
+}
+
 // execute_reply-4, put_spread-1.
 static void waits_for_a_second_host(void)
 {
@@ -515,6 +528,7 @@ int main(void)
         {"a node waits again after a pause", waits_again_after_a_pause, 2, {0}},
         {"a node cannot reject an agreed write", cannot_reject_an_agreed_write, 2, {0}},
         {"a node misses W after N has shrunk", misses_w_after_n_has_shrunk, 2, {0}},
+        {"a node misses W after N has returned", misses_w_after_n_has_returned, 2, {0}},
         {"a node waits for a second host", waits_for_a_second_host, 2, {0}},
         {"a node confirms within the timeout of a request",
             confirms_within_the_timeout_of_a_request, 2, {0}},

@@ -206,6 +206,8 @@ void gr_execute_deinit(struct gr_node *node);
 void gr_execute_timer(struct gr_node *node, struct gr_call *call);
 void gr_execute_on_claimed(
     struct gr_node *node, struct gr_call *call, uint16_t peer, const struct gr_message *message);
+// The node has adopted a ring with a smaller N.
+void gr_execute_on_smaller_n(struct gr_node *node);
 // Reports more acknowledgements of a command's write to the node where its client is.
 void gr_execute_acked(struct gr_node *node, const struct gr_asker *asker, uint8_t acks,
     uint8_t durable, bool settled);

@@ -59,7 +59,7 @@ struct gr_task {
     uint64_t term; // its id
     struct gr_strict_wait wait;
     enum gr_err term_end;                // why the term has ended during the task's put, or GR_OK
-    uint8_t majority;                    // of the owners, when it began to wait for a round
+    uint8_t majority;                    // of the smallest N since it began to wait for a round
     bool is_agreed;                      // It has added a write to a proposal.
     const struct gr_strict_write *extra; // execute_reply-4: that write, or NULL
     struct gr_commit_parts *parts;       // GATHERING; in the arena of the first part

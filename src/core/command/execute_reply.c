@@ -187,11 +187,12 @@ bool gr_task_merge(struct gr_node *node, struct gr_task *task, struct gr_term *t
 // ---- agreed writes -----------------------------------------------------------------------------
 
 // execute_reply-4. Any majority of the owners meets the quorums, and is on enough hosts (put_spread-1).
-static bool majority_suffices(const struct gr_node *node, const struct gr_task *task)
+static bool majority_suffices(
+    const struct gr_node *node, const struct gr_task *task, uint8_t majority)
 {
     const struct gr_request *request = &task->command.request;
     const struct gr_ring *ring = node->ring;
-    uint8_t majority = ring->n / 2 + 1, hosts = 0;
+    uint8_t hosts = 0;
     if (gr_task_is_strict(task))
         return true;
     const uint16_t *owner = gr_ring_owners(ring, task->partition);
@@ -218,7 +219,7 @@ void gr_task_propose(
 {
     const struct gr_command *command = &task->command;
     struct gr_asker later = gr_task_asker(node, task);
-    bool needs_put = task->result.written && !majority_suffices(node, task);
+    bool needs_put = task->result.written && !majority_suffices(node, task, node->ring->n / 2 + 1);
     struct gr_strict_write write = gr_term_write(node, term,
         &(struct gr_proposal){.key = gr_task_key(task),
             .draft = draft,
@@ -276,14 +277,14 @@ static void on_confirmed(struct gr_node *node, struct gr_strict_wait *wait, enum
             task->call.timeout);
         return;
     }
-    if (task->is_agreed && result->written && !majority_suffices(node, task)) { // N has shrunk.
+    if (task->is_agreed && result->written &&
+        !majority_suffices(node, task, task->majority)) { // N has shrunk.
         report_unknown(node, task);
         return;
     }
     if (task->is_agreed || gr_task_is_strict(task)) {
-        uint8_t majority = GR_MIN(task->majority, node->ring->n / 2 + 1); // N may have changed.
-        result->primaries = result->needed = result->quorum = result->reached = majority;
-        result->acks = result->durable = result->written ? majority : 0;
+        result->primaries = result->needed = result->quorum = result->reached = task->majority;
+        result->acks = result->durable = result->written ? task->majority : 0;
     }
     gr_task_reply(node, task);
 }
@@ -299,6 +300,19 @@ void gr_task_confirm(struct gr_node *node, struct gr_task *task, struct gr_term 
     task->wait.done = on_confirmed;
     gr_task_set_timer(node, task, patience);
     gr_term_await(node, term, &task->wait, writes);
+}
+
+// execute_reply-4. A write settles with a majority of the owners that it was sent to, even if N grows again.
+void gr_execute_on_smaller_n(struct gr_node *node)
+{
+    for (uint32_t i = 0; i < node->calls.bucket_count; i++) {
+        for (struct gr_map_node *link = node->calls.bucket[i]; link != NULL; link = link->next) {
+            struct gr_call *call = GR_CONTAINER(link, struct gr_call, by_id);
+            struct gr_task *task = (struct gr_task *)call;
+            if (call->kind == GR_CALL_EXECUTE)
+                task->majority = GR_MIN(task->majority, node->ring->n / 2 + 1);
+        }
+    }
 }
 
 void gr_task_reply_timer(struct gr_node *node, struct gr_task *task)

@@ -16,6 +16,7 @@
 //       got it from the former defaults, and a block must then fail as a whole.
 //
 // Source: §4.8.1. Owns: nothing. Limits: GR_MEMBERS_MAX members.
+#include "core/command/command.h"
 #include "core/handover/handover.h"
 
 void gr_adopt_members(struct gr_node *node, uint16_t count)
@@ -67,6 +68,8 @@ void gr_adopt_ring(struct gr_node *node, const struct gr_ring *ring)
         node->shrinks_until.ns = node->now.ns + 4 * node->config.write_timeout.ns;
     gr_adopt_members(node, ring->member_count);
     node->ring = node->config.ring = ring;
+    if (ring->n < before->n)
+        gr_execute_on_smaller_n(node);
     uint64_t digest = node->ring_digest;
     node->ring_digest = gr_ring_digest(ring) | 1;
     gr_holder_on_ring(node, before);
