@@ -68,7 +68,8 @@ void sim_oracle_loses(struct sim_oracle *oracle, int node, int key, bool votes)
             // An empty disk is filled only by the nodes that hold the partition (transfer-1).
             bool is_source =
                 key >= 0 || votes || (sim_holders(oracle->sim, op->partition) >> m & 1);
-            given |= holder && is_source && sim_gives(oracle->sim, node, m, op->partition);
+            given |= holder && is_source && sim_gives(oracle->sim, node, m, op->partition) &&
+                     !sim_has_reset(oracle->sim, m, op->partition, &op->dot);
             // A node that has reset its clock may not have synced that yet.
             known |= holder && (op->holds >> m & 1) && sim_replaced(oracle->sim, m, op);
         }

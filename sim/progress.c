@@ -21,7 +21,8 @@
 //       outcome was.
 //   progress-7  A command may find its key locked while another command on that key has met a fault
 //       and is overdue. Without an owner, that command keeps the lock until its write ends (execute-5).
-//       At a failing coordinator it can also outlast the NO_REPLY that its client has got.
+//       At a failing coordinator it can also outlast the NO_REPLY that its client has got. A plain SET may find
+//       its key locked too if no second owner can assign its dot.
 //   progress-8  A request that may use a degraded read needs one voter, and a fallback node for each
 //       further one. Its node must have known throughout that the other owners were unreachable.
 //       An owner at another site can replace the fallback node (get_degraded-6). A command may be refused if the
@@ -422,7 +423,8 @@ static bool is_behind_failing_command(const struct sim *sim, const struct sim_op
         other++)
         behind |=
             has_overdue_request(sim, other, op) || runs_at_coordinator(sim, &other->request, op);
-    return behind && (is_command(op) || op->coordinator != 0);
+    bool has_one_owner = op->kind == SIM_SET && __builtin_popcount(op->voters) == 1; // put-8
+    return behind && (is_command(op) || op->coordinator != 0 || has_one_owner);
 }
 
 static void check_waiter(const struct sim *sim, const struct sim_op *ended, struct sim_op *op)

@@ -302,6 +302,8 @@ bool sim_holds(struct sim *sim, int node, const struct sim_op *op, const struct 
 bool sim_replaced(struct sim *sim, int node, const struct sim_op *op);
 // True if the clock of a node that runs covers the dot.
 bool sim_has_seen(const struct sim *sim, int node, uint32_t partition, const struct gr_dot *dot);
+// True if the node runs, and its clock lacks a dot that its disk has. It has then reset that clock.
+bool sim_has_reset(struct sim *sim, int node, uint32_t partition, const struct gr_dot *dot);
 // True if some copy of the key had silently gone wrong since that order: what was read then may be
 // wrong about it.
 bool sim_was_suspect(const struct sim *sim, int key, uint64_t since);

@@ -85,6 +85,12 @@ bool sim_has_seen(const struct sim *sim, int n, uint32_t partition, const struct
     return gr_clock_has(gr_node_clock(sim->node[n].node, partition), dot);
 }
 
+bool sim_has_reset(struct sim *sim, int n, uint32_t partition, const struct gr_dot *dot)
+{
+    return sim->node[n].node != NULL && !sim_has_seen(sim, n, partition, dot) &&
+           sim_disk_covers(&sim->node[n].disk, partition, dot);
+}
+
 bool sim_was_suspect(const struct sim *sim, int key, uint64_t since)
 {
     bool any = false;
