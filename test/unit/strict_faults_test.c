@@ -1,4 +1,5 @@
 // Tests the agreement on strict writes through faults. Node A coordinates at first.
+#include "core/inside.h"
 #include "test/trio.h"
 
 enum { HALF_DELAY_MS = TRIO_DELAY_MS / 2, PREFERRED_MS = 11000, ROUNDS = 50, PAUSE_MS = 100 };
@@ -488,6 +489,18 @@ static void restarts_when_asked(void)
     }
 }
 
+// restart-4. A later restart may know nothing of this one, and must still choose higher numbers.
+static void restart_follows_the_time(void)
+{
+    lose_two_disks();
+    trio_everywhere("GET k", "-TRYAGAIN");
+    trio_event(C, (struct gr_event){.type = GR_EVENT_ACCEPT_LOSS});
+    trio_mend();
+    uint64_t last = gr_clock_base(gr_node_clock(trio_node(B), partition_of("k")), GR_STRICT_ACTOR);
+    trio_check(last > UINT32_MAX, "the partition has restarted");
+    trio_check(last >> 24 <= (uint64_t)trio_node(B)->wall.ms / 1000, "no number is ahead of the time");
+}
+
 static void restarts_in_memory(void)
 {
     for (int node = A; node < TRIO; node++) {
@@ -655,6 +668,7 @@ int main(void)
         {"a failed store restarts nothing", restarts_only_with_a_store, 2, {GR_CANARY_NONE}},
         {"a new disk overtakes old promises", overtakes_old_promises, 1, {GR_CANARY_NONE}},
         {"a TTL without elements is purged", purges_a_lone_ttl, 1, {GR_CANARY_NONE}},
+        {"a restart follows the time", restart_follows_the_time, 2, {0}},
         {"stores in memory restart by themselves", restarts_in_memory, 2, {GR_CANARY_NONE}},
     };
     return trio_tell(stories, GR_COUNT(stories));

@@ -9,7 +9,7 @@
 //   restart-3  A refusing partition restarts by itself if no pattern is strict, or if every store is in memory.
 //       Otherwise the operator must accept the loss.
 //       All replicas must first have the same writes.
-//   restart-4  The new state keeps the pending writes that the replicas lack. Its last number is far above every
+//   restart-4  The new state keeps the pending writes that the replicas lack. Its last number is above every
 //       number that can have been used. This node's clock closes the gaps, and exchanges spread that.
 //   restart-5  The gaps are closed only when the new state is chosen. A rival's state can have lower numbers, and its
 //       writes would count as deleted.
@@ -19,7 +19,7 @@
 // Owns: nothing.
 #include "core/strict/term.h"
 
-enum { GAP_BITS = 32, BITS_PER_SECOND = 24 };
+enum { NUMBERS_PER_MS = (1 << 24) / 1000, GAP_BITS = 32, RANDOM_SHIFT = 24 };
 
 bool gr_restart_is_automatic(const struct gr_node *node)
 {
@@ -158,8 +158,20 @@ static void close_gaps(
     gr_node_emit(node, &(struct gr_effect){.type = GR_EFFECT_WRITE, .write = &write});
 }
 
-// restart-4. The clock covers the numbers that lost stores may have used. The random part separates two
-// restarts from the same remains.
+// restart-4. The time is above the numbers that lost stores may have used, because it advances faster than writes do.
+// The result is ahead of the time only if the known numbers are. A later restart that knows less could otherwise choose
+// lower numbers, which the contexts of remaining records and hints would cover. The random part separates two restarts
+// from the same remains.
+static uint64_t unused_number(const struct gr_node *node, const struct gr_term *term)
+{
+    uint64_t known = GR_MAX(term->state.last, gr_restart_highest(term));
+    uint64_t by_time = (uint64_t)GR_MIN(node->wall.ms, (int64_t)UINT32_MAX * 1000) * NUMBERS_PER_MS;
+    if (by_time > known)
+        return by_time;
+    return known + (UINT64_C(1) << GAP_BITS) + ((term->id & UINT16_MAX) << RANDOM_SHIFT);
+}
+
+// restart-4.
 static void skip_numbers(struct gr_node *node, struct gr_term *term)
 {
     struct gr_strict_state *state = &term->state;
@@ -170,12 +182,8 @@ static void skip_numbers(struct gr_node *node, struct gr_term *term)
                 &(struct gr_dot){GR_STRICT_ACTOR, pending[i].number}))
             pending[kept++] = pending[i];
     state->pending_count = kept;
-    uint64_t known = GR_MAX(state->last, gr_restart_highest(term));
-    uint64_t by_time = (uint64_t)GR_MIN(node->wall.ms / 1000, (int64_t)UINT32_MAX)
-                       << BITS_PER_SECOND;
-    state->last = GR_MAX(known + (UINT64_C(1) << GAP_BITS), by_time) +
-                  ((term->id & UINT16_MAX) << BITS_PER_SECOND);
-    state->is_restarting = true;
+    state->last = unused_number(node, term);
+ state->is_restarting = true;
     term->has_gaps = true;
 }
 
