@@ -2,9 +2,16 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "test/trio_terms.h"
 #include "test/unit/large_keys.h"
 
-enum { ANSWERS = 60, FEW_MEMBERS = 12, ACTIVITY_MS = 400, PREFERRED_MS = 11'000 };
+enum {
+    ANSWERS = 60,
+    FEW_MEMBERS = 12,
+    ACTIVITY_MS = 400,
+    SLOW_READ_MS = 2000,
+    PREFERRED_MS = 11'000
+};
 
 // peer-3. Answers from peers allow that node to repeat a request.
 static void earn_hedges(int node)
@@ -36,8 +43,8 @@ static bool lose_answers_under_a_lock(
     return false;
 }
 
-// get-8. A has missed a write, so it reads again under the lock. It has not earned a hedge.
-static void repeats_the_read_of_a_coordinator(void)
+// A has missed a write, so its RPOP reads again under the lock. The answers are lost.
+static void begin_a_read_under_the_lock(void)
 {
     use_tiny_sizes(GR_WRITE_ELEMENTS);
     trio_expect(A, "RPUSH l a b c d e f", "6");
@@ -55,8 +62,29 @@ static void repeats_the_read_of_a_coordinator(void)
     trio_pass(ACTIVITY_MS);
     trio_watch(NULL);
     trio_check(gr_node_stats(trio_node(A)).locks == 1, "the command waits under its lock");
+}
+
+// get-8. A has not earned a hedge.
+static void repeats_the_read_of_a_coordinator(void)
+{
+    begin_a_read_under_the_lock();
     trio_drop(GR_MSG_STATE, false);
     trio_expect(B, "INCR n", "1");
+    trio_expect(A, "", "g");
+}
+
+// search-4. The term ends during the read, which takes longer than write_timeout.
+static void follows_the_term_after_a_slow_read(void)
+{
+    begin_a_read_under_the_lock();
+    struct gr_node *node = mutable_node(A);
+    gr_term_step_down(node, gr_term_serving(node, partition_of("l"), GR_USE_ORDINARY, false));
+    for (int ms = 0; ms < SLOW_READ_MS; ms += ACTIVITY_MS) {
+        node->peer[B].heard = node->now;
+        trio_pass(ACTIVITY_MS);
+    }
+    node->peer[B].heard = node->now;
+    trio_drop(GR_MSG_STATE, false);
     trio_expect(A, "", "g");
 }
 
@@ -182,6 +210,8 @@ int main(void)
         {"a coordinator repeats its read without a hedge", repeats_the_read_of_a_coordinator, 2,
             {0}},
         {"so does the coordinator of a block", repeats_the_read_of_a_block, 2, {0}},
+        {"a command follows the term after a slow read", follows_the_term_after_a_slow_read, 2,
+            {0}},
         {"a lost read under a lock is repeated", repeats_a_read_under_a_lock, 2, {0}},
         {"its first repetition needs no hedge", repeats_it_without_hedges, 2, {0}},
         {"the lock of a lost grant is released", releases_the_lock_of_a_lost_grant, 2, {0}},

@@ -498,7 +498,8 @@ static void restart_follows_the_time(void)
     trio_mend();
     uint64_t last = gr_clock_base(gr_node_clock(trio_node(B), partition_of("k")), GR_STRICT_ACTOR);
     trio_check(last > UINT32_MAX, "the partition has restarted");
-    trio_check(last >> 24 <= (uint64_t)trio_node(B)->wall.ms / 1000, "no number is ahead of the time");
+    trio_check(
+        last >> 24 <= (uint64_t)trio_node(B)->wall.ms / 1000, "no number is ahead of the time");
 }
 
 static void restarts_in_memory(void)

@@ -128,10 +128,13 @@ bool gr_task_may_coordinate(
 enum gr_err gr_task_check(
     struct gr_node *node, const struct gr_task *task, const struct gr_term *term)
 {
-    if (gr_task_has_lost_lock(node, task))
-        return task->command.kind == GR_COMMAND_RUN ? GR_ERR_BUSY : GR_ERR_RESTART;
+    bool has_lost_lock = gr_task_has_lost_lock(node, task);
+    if (has_lost_lock && task->command.kind != GR_COMMAND_RUN)
+        return GR_ERR_RESTART;
     if (task->term != 0 && term == NULL)
         return GR_ERR_NOT_COORDINATOR;
+    if (has_lost_lock)
+        return GR_ERR_BUSY;
     if (gr_task_is_strict(task))
         return GR_OK;
     return task->is_superseded ? GR_ERR_UNREACHABLE : check_replica(node, task->partition);

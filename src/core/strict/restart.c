@@ -183,7 +183,7 @@ static void skip_numbers(struct gr_node *node, struct gr_term *term)
             pending[kept++] = pending[i];
     state->pending_count = kept;
     state->last = unused_number(node, term);
- state->is_restarting = true;
+    state->is_restarting = true;
     term->has_gaps = true;
 }
 
