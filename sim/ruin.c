@@ -83,7 +83,8 @@ bool sim_ruin_begin(struct sim *sim, const struct sim_action *action, struct sim
     case SIM_REMOVAL:
         sim_rings_unsettle(sim);
         restart_over(sim, n, action->lasts_ms);
-        sim_oracle_loses(&sim->oracle, n, -1, false); // an empty disk casts no vote
+        sim_oracle_loses(&sim->oracle, n, -1, false);      // an empty disk casts no vote
+        host->was_removed &= action->fault != SIM_REMOVAL; // It has been a member again (copies-4).
         replace_disk(sim, n, NULL);
         host->was_removed |= action->fault == SIM_REMOVAL;
         host->config.spoken = GR_FRAME_VERSION_MIN; // that was written there too
