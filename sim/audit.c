@@ -239,10 +239,13 @@ static bool is_waiting(const struct sim *sim, int client)
 
 void sim_audit(struct sim *sim)
 {
+    bool had_hints = sim_has_hints(sim);
     for (int c = 0; c < sim->clients.count; c++)
         while (is_waiting(sim, c) && !sim->oracle.failed)
             sim_run_until(sim, sim->now + 1000 * (int64_t)MS);
     sim_audit_rings(sim);
+    if (!had_hints && sim_has_hints(sim)) // A request has ended meanwhile.
+        sim_run_until(sim, sim->now + (int64_t)SIM_DELIVERY_MS * MS);
     audit_hints(sim);
     if (sim->plan.minutes)
         audit_expiry(sim);

@@ -16,7 +16,6 @@ enum {
     QUIET_MS = 8000,
     QUIET_SLOW_MS = 40000, // four slices of background work a second
     DRAIN_MS = 60000,      // at most: into a small queue hints go one by one, a retry apart
-    DELIVERY_MS = 2000,    // for one new hint
     FIRST_MS = 30,         // the nodes' first links
     SMALL_HINT_BYTES = 2000,
 };
@@ -165,7 +164,7 @@ static void liveness(struct sim *sim)
     sim_run_until(sim, sim->must_after + sim->plan.live_ms * MS);
 }
 
-static bool hints_left(const struct sim *sim)
+bool sim_has_hints(const struct sim *sim)
 {
     uint64_t count = 0;
     for (int n = 0; n < sim->node_count; n++)
@@ -188,12 +187,12 @@ void sim_quiet(struct sim *sim)
     int64_t end = sim->now + (int64_t)(sim->plan.slow ? QUIET_SLOW_MS : QUIET_MS) * MS;
     // Expiry writes without a client, so it can store a hint at the very end. That hint gets time
     // for its delivery, but only if all earlier hints were delivered before the deadline.
-    sim_run_until(sim, end - (int64_t)DELIVERY_MS * MS);
-    int drain_ms = hints_left(sim) ? 0 : DELIVERY_MS;
+    sim_run_until(sim, end - (int64_t)SIM_DELIVERY_MS * MS);
+    int drain_ms = sim_has_hints(sim) ? 0 : SIM_DELIVERY_MS;
     sim_run_until(sim, end);
     if (sim->plan.small_queues || sim->plan.slow)
         drain_ms = DRAIN_MS;
-    for (int ms = 0; ms < drain_ms && hints_left(sim); ms += 1000)
+    for (int ms = 0; ms < drain_ms && sim_has_hints(sim); ms += 1000)
         sim_run_until(sim, sim->now + 1000 * (int64_t)MS);
 }
 

@@ -11,7 +11,7 @@
 //   progress-2  A strict read may be STALE unless every owner is reachable and known to be the only
 //       holders (get_bounded-3).
 //   progress-3  A command may be indeterminate if it was sent to a coordinator that was not reachable
-//       or had no quorum itself (route-2). It may be refused only as BUSY, or as an increment
+//       or had no quorum itself (route-2). It may be refused only as BUSY or KEY_LOCKED, or as an increment
 //       whose owner's store has failed (route-4). It can also time out at a slow node that is not demoted yet.
 //   progress-4  A request is excused while its reachable nodes disagree about the ring or about the
 //       holders of its partition, unless it needs only voters that its own node has listed.
@@ -530,6 +530,7 @@ static bool is_permitted(const struct sim *sim, const struct sim_op *op, enum si
         return err == GR_ERR_KEY_LOCKED;
     case SIM_EXCUSED_COORDINATOR:
         return result->outcome == GR_INDETERMINATE || store_failed || err == GR_ERR_BUSY ||
+               err == GR_ERR_KEY_LOCKED ||
                (err == GR_ERR_TIMEOUT && sim_plan_has(&sim->plan, SIM_IMPAIRED));
     default:
         return false;

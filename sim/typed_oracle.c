@@ -194,6 +194,7 @@ void sim_typed_saw(struct sim *sim, const struct gr_request *request, const stru
         sim_oracle_fail(&sim->oracle, "typed %d reads a sum that no increments make", number);
     for (int i = 0; i < typed->count; i++)
         op->saw.names[i] |= saw.names[i];
+    sim_typed_note_misread(sim, op);
     if (op->ticketed) // A retry reads too, and replaces nothing.
         return;
     if (op->attempt != request->transaction.number || op->attempt == 0) // typed_oracle-4
@@ -201,7 +202,6 @@ void sim_typed_saw(struct sim *sim, const struct gr_request *request, const stru
     op->attempt = request->transaction.number;
     for (int i = 0; i < typed->count; i++)
         op->attempt_saw.names[i] |= saw.names[i];
-    sim_typed_note_misread(sim, op);
     if (op->verb == GR_VERB_ADD && op->key != SIM_KEY_MIXED)
         return; // it replaces nothing
     op->read = true;

@@ -325,6 +325,8 @@ static inline bool sim_is_rolling(const struct sim *sim)
 // phases.c
 unsigned sim_draw_core(const struct sim *sim); // the nodes that are healed first, a bit each
 void sim_quiet(struct sim *sim);
+enum { SIM_DELIVERY_MS = 2000 }; // for one new hint
+bool sim_has_hints(const struct sim *sim);
 
 // copies.c
 // Fails the run if the node is about to remove a flush watermark that still hides one of its rows.
