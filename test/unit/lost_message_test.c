@@ -73,6 +73,17 @@ static void repeats_the_read_of_a_coordinator(void)
     trio_expect(A, "", "g");
 }
 
+// locks-2, route-3.
+static void repeats_a_command_whose_lock_is_void(void)
+{
+    begin_a_read_under_the_lock();
+    mutable_node(A)->partition[partition_of("l")].damages++;
+    trio_drop(GR_MSG_STATE, false);
+    trio_expect(B, "INCR n", "1");
+    trio_expect(A, "", "g");
+    trio_expect(A, "LLEN l", "6");
+}
+
 // search-4. The term ends during the read, which takes longer than write_timeout.
 static void follows_the_term_after_a_slow_read(void)
 {
@@ -212,6 +223,7 @@ int main(void)
         {"so does the coordinator of a block", repeats_the_read_of_a_block, 2, {0}},
         {"a command follows the term after a slow read", follows_the_term_after_a_slow_read, 2,
             {0}},
+        {"a command with a void lock is repeated", repeats_a_command_whose_lock_is_void, 2, {0}},
         {"a lost read under a lock is repeated", repeats_a_read_under_a_lock, 2, {0}},
         {"its first repetition needs no hedge", repeats_it_without_hedges, 2, {0}},
         {"the lock of a lost grant is released", releases_the_lock_of_a_lost_grant, 2, {0}},

@@ -215,10 +215,12 @@ static void confirm(struct gr_node *node, uint16_t peer, uint64_t id)
     struct gr_msg_state same = {.record = get->record[own], .marked = true};
     get->is_confirmed = gr_get_has_answer(get, own) &&
                         gr_merkle_fingerprint(&same.record) == get->options.sent.fingerprint;
-    if (get->is_confirmed)
+    if (get->is_confirmed) {
         gr_get_on_answer(node, get, peer, GR_OK, &same);
-    else if (!gr_get_ask(node, get, (uint8_t)other, true))
-        gr_get_advance(node, get);
+        return;
+    }
+    (void)gr_get_ask(node, get, (uint8_t)other, true);
+    gr_get_advance(node, get);
 }
 
 void gr_get_batch_on_matched(struct gr_node *node, uint16_t peer, const struct gr_message *message)
