@@ -2,6 +2,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "core/command/command.h"
 #include "test/trio_terms.h"
 #include "test/unit/large_keys.h"
 
@@ -74,10 +75,12 @@ static void repeats_the_read_of_a_coordinator(void)
 }
 
 // locks-2, route-3.
-static void repeats_a_command_whose_lock_is_void(void)
+static void repeats_a_command_whose_lock_is_lost(void)
 {
     begin_a_read_under_the_lock();
-    mutable_node(A)->partition[partition_of("l")].damages++;
+    struct gr_node *node = mutable_node(A);
+    struct gr_key key = gr_key_make(gr_bytes_text(GR_BUCKET_FIRST), gr_bytes_text("l"));
+    gr_locks_release_all(node, &gr_latch_find(node, &key)->lock->owner);
     trio_drop(GR_MSG_STATE, false);
     trio_expect(B, "INCR n", "1");
     trio_expect(A, "", "g");
@@ -223,7 +226,8 @@ int main(void)
         {"so does the coordinator of a block", repeats_the_read_of_a_block, 2, {0}},
         {"a command follows the term after a slow read", follows_the_term_after_a_slow_read, 2,
             {0}},
-        {"a command with a void lock is repeated", repeats_a_command_whose_lock_is_void, 2, {0}},
+        {"a command that has lost its lock is repeated", repeats_a_command_whose_lock_is_lost, 2,
+            {0}},
         {"a lost read under a lock is repeated", repeats_a_read_under_a_lock, 2, {0}},
         {"its first repetition needs no hedge", repeats_it_without_hedges, 2, {0}},
         {"the lock of a lost grant is released", releases_the_lock_of_a_lost_grant, 2, {0}},
