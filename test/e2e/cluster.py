@@ -350,11 +350,14 @@ class Cluster:
         self.stopped.discard(node)
         return self.settle(f"n{node} goes on") if settle else 0
 
-    def has_logged(self, node, text, since):
-        """Whether the node's log has this text behind `since` bytes."""
+    def log_since(self, node, since):
+        """The node's log after its first `since` bytes."""
         with open(self.path(node, "log"), errors="replace") as file:
             file.seek(since)
-            return text in file.read()
+            return file.read()
+
+    def has_logged(self, node, text, since):
+        return text in self.log_since(node, since)
 
     def wait_log(self, node, text, since, seconds=30):
         wait_until(lambda: self.has_logged(node, text, since), seconds, f"n{node} logs {text!r}{self.log(node)}")

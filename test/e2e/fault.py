@@ -125,7 +125,12 @@ class Faults:
         disk.fill()
         time.sleep(seconds)
         disk.free()
-        self.cluster.wait_log(node, "the store was reopened", since, OPEN_AGAIN_S_MAX)
+
+        def is_open():  # The store may have been reopened, and failed again, while the disk was full.
+            log = self.cluster.log_since(node, since)
+            return log.rfind("the store was reopened") > log.rfind("the store has stopped accepting writes")
+
+        wait_until(is_open, OPEN_AGAIN_S_MAX, f"n{node} reopens its store")
         self.good(self.cluster.settle(f"n{node} has room again"))
         first = self.cluster.nodes[0]
         with Resp(self.cluster.port(first)) as connection:
