@@ -1,9 +1,7 @@
 // Tests the agreement on strict writes through faults. Node A coordinates at first.
-#include "core/inside.h"
 #include "test/trio.h"
 
 enum { HALF_DELAY_MS = TRIO_DELAY_MS / 2, PREFERRED_MS = 11000, ROUNDS = 50, PAUSE_MS = 100 };
-enum { DAY_MS = 86'400'000 };
 
 static void begin(void)
 {
@@ -464,19 +462,14 @@ static void founds_with_all_members(void)
     trio_check(gr_node_transfers(trio_node(A)).voting == 0, "all partitions have one");
 }
 
-static void replace_two_disks(void)
+static void lose_two_disks(void)
 {
+    begin();
     trio_drop(GR_MSG_BALLOT, true);
     trio_replace_disk(A);
     trio_replace_disk(B);
     trio_drop(GR_MSG_BALLOT, false);
     trio_mend();
-}
-
-static void lose_two_disks(void)
-{
-    begin();
-    replace_two_disks();
 }
 
 // restart-1, restart-3, restart-4.
@@ -493,36 +486,6 @@ static void restarts_when_asked(void)
         trio_check(gr_node_stats(trio_node(node)).strict_refusing == 0, "no partition refuses");
         trio_check(gr_clock_base(clock, GR_STRICT_ACTOR) > UINT32_MAX, "no number is used again");
     }
-}
-
-// restart-4. A later restart may know nothing of this one, and must still choose higher numbers.
-static void restart_follows_the_time(void)
-{
-    lose_two_disks();
-    trio_everywhere("GET k", "-TRYAGAIN");
-    trio_event(C, (struct gr_event){.type = GR_EVENT_ACCEPT_LOSS});
-    trio_mend();
-    uint64_t last = gr_clock_base(gr_node_clock(trio_node(B), partition_of("k")), GR_STRICT_ACTOR);
-    trio_check(last > UINT32_MAX, "the partition has restarted");
-    trio_check(
-        last >> 24 <= (uint64_t)trio_node(B)->wall.ms / 1000, "no number is ahead of the time");
-}
-
-// restart-4. The clocks are set back after the first restart.
-static void restart_outlasts_the_clocks(void)
-{
-    restart_follows_the_time();
-    const uint32_t partition = partition_of("k");
-    uint64_t first = gr_clock_base(gr_node_clock(trio_node(C), partition), GR_STRICT_ACTOR);
-    for (int node = A; node < TRIO; node++)
-        trio_skew(node, -DAY_MS);
-    trio_restart(C);
-    replace_two_disks();
-    trio_everywhere("GET k", "-TRYAGAIN");
-    trio_event(C, (struct gr_event){.type = GR_EVENT_ACCEPT_LOSS});
-    trio_mend();
-    uint64_t second = gr_clock_base(gr_node_clock(trio_node(C), partition), GR_STRICT_ACTOR);
-    trio_check(second > first + UINT32_MAX, "the numbers still grow");
 }
 
 static void restarts_in_memory(void)
@@ -692,8 +655,6 @@ int main(void)
         {"a failed store restarts nothing", restarts_only_with_a_store, 2, {GR_CANARY_NONE}},
         {"a new disk overtakes old promises", overtakes_old_promises, 1, {GR_CANARY_NONE}},
         {"a TTL without elements is purged", purges_a_lone_ttl, 1, {GR_CANARY_NONE}},
-        {"a restart follows the time", restart_follows_the_time, 2, {0}},
-        {"a restart outlasts the clocks", restart_outlasts_the_clocks, 2, {0}},
         {"stores in memory restart by themselves", restarts_in_memory, 2, {GR_CANARY_NONE}},
     };
     return trio_tell(stories, GR_COUNT(stories));

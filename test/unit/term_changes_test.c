@@ -149,6 +149,34 @@ static void restarts_with_intact_voters(void)
     trio_check(agreed_base(B, "{t}") > UINT32_MAX, "no number is used again");
 }
 
+// Returns the last number of the restarted partition.
+static uint64_t restart_without_two_disks(void)
+{
+    trio_drop(GR_MSG_BALLOT, true);
+    trio_replace_disk(A);
+    trio_replace_disk(B);
+    trio_drop(GR_MSG_BALLOT, false);
+    trio_mend();
+    trio_expect(C, "SET k b NX", "nil");
+    return agreed_base(C, "k");
+}
+
+// restart-4. A later restart may know nothing of an earlier one, or have a clock that was set back.
+static void restarts_with_growing_numbers(void)
+{
+    enum { BITS_PER_SECOND = 24, DAY_MS = 86'400'000 };
+    trio_expect(A, "SET k a NX", "OK");
+    trio_mend();
+    uint64_t first = restart_without_two_disks();
+    trio_check(first > UINT32_MAX, "the partition has restarted");
+    trio_check(first >> BITS_PER_SECOND <= (uint64_t)trio_node(C)->wall.ms / 1000,
+        "no number is ahead of the time");
+    for (int node = A; node < TRIO; node++)
+        trio_skew(node, -DAY_MS);
+    trio_restart(C);
+    trio_check(restart_without_two_disks() > first + UINT32_MAX, "the numbers still grow");
+}
+
 // restart-4. Only the voter row of C has the write.
 static void restarts_with_a_pending_write(void)
 {
@@ -325,6 +353,7 @@ int main(void)
         {"two partial replicas serve together", serves_from_two_partial_replicas, 2, {0}},
         {"a partition restarts after a lost write", restarts_after_a_lost_write, 2, {0}},
         {"intact voters restart after a lost write", restarts_with_intact_voters, 2, {0}},
+        {"the numbers of restarts grow", restarts_with_growing_numbers, 2, {0}},
         {"a restart keeps a pending write", restarts_with_a_pending_write, 2, {0}},
         {"a site opposes a candidate with a cut link", opposes_a_candidate_with_a_cut_link, 2, {0}},
         {"a site elects one of two candidates", elects_one_of_two_candidates, 2, {0}},
