@@ -7,8 +7,8 @@
 //       for PR. Required owners come first, and then those that bring R nearer.
 //   read_quorum-2  Several nodes can be late at once. A read asks further nodes until it does not
 //       depend on a late one.
-//   read_quorum-3  An owner that owes a value has shown a version that the others lack. Other owners replace it only
-//       once it is late, and fallback nodes only once it is overdue.
+//   read_quorum-3  An owner that owes a value may be the only one with the newest version. Before the deadline, other
+//       owners replace it only once it is late, and fallback nodes only once it is overdue.
 #include "core/data/read_quorum.h"
 
 static uint8_t all_positions(const struct gr_read_quorum *quorum)

@@ -269,7 +269,10 @@ void gr_get_timer(struct gr_node *node, struct gr_call *call)
     bool has_replied = get->phase == GR_GET_REPLIED;
     if (get->bounded != NULL && !has_replied)
         gr_get_bounded_widen(node, get);
-    if (gr_instant_reached(node->now, call->deadline) && get->phase != GR_GET_AWAITS_OTHERS) {
+    bool is_due = gr_instant_reached(node->now, call->deadline);
+    if (is_due && !has_replied && get->quorum.owing != 0 && gr_read_quorum_is_met(&get->quorum)) {
+        get->quorum.owing = 0; // read_quorum-3
+    } else if (is_due && get->phase != GR_GET_AWAITS_OTHERS) {
         if (has_replied || get->options.explain ||
             !gr_call_goes_on(node, call, gr_get_last_heard(node, get))) {
             time_out(node, get);

@@ -178,7 +178,8 @@ void gr_get_reply(struct gr_node *node, struct gr_get *get, enum gr_err err)
             node, &get->call, (struct gr_span){get->call.deadline.ns - get->call.begun.ns}),
         .now = node->wall,
         .replicas_differ = get->options.compares && answers_differ(get),
-        .degraded = merged && get->is_degraded && quorum->answered != 0, // get_degraded-1
+        // An empty fallback node counts only beside an owner (get_degraded-1).
+        .degraded = merged && get->is_degraded && (quorum->answered != 0 || quorum->replaced == 0),
         .confirmations = gr_need_bits(get->confirmed_by & quorum->answered),
         .agreed = join_agreed(node, get),
     };
