@@ -161,15 +161,16 @@ static uint64_t restart_without_two_disks(void)
     return agreed_base(C, "k");
 }
 
-// restart-4. A later restart may know nothing of an earlier one, or have a clock that was set back.
+// restart-4. Numbers must not run ahead of the time, because a later restart may have only the time. They must
+// also grow if the clocks are set back.
 static void restarts_with_growing_numbers(void)
 {
-    enum { BITS_PER_SECOND = 24, DAY_MS = 86'400'000 };
+    enum { NUMBERS_PER_MS = 16'778, DAY_MS = 86'400'000 };
     trio_expect(A, "SET k a NX", "OK");
     trio_mend();
     uint64_t first = restart_without_two_disks();
     trio_check(first > UINT32_MAX, "the partition has restarted");
-    trio_check(first >> BITS_PER_SECOND <= (uint64_t)trio_node(C)->wall.ms / 1000,
+    trio_check(first / NUMBERS_PER_MS <= (uint64_t)trio_node(C)->wall.ms,
         "no number is ahead of the time");
     for (int node = A; node < TRIO; node++)
         trio_skew(node, -DAY_MS);

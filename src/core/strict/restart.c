@@ -10,7 +10,7 @@
 //       Otherwise the operator must accept the loss.
 //       All replicas must first have the same writes.
 //   restart-4  The new state keeps the pending writes that the replicas lack. Its last number is above every
-//       number that can have been used. This node's clock closes the gaps, and exchanges spread that.
+//       known number, and by the time also above those of lost stores. This node's clock closes the gaps, and exchanges spread that.
 //   restart-5  The gaps are closed only when the new state is chosen. A rival's state can have lower numbers, and its
 //       writes would count as deleted.
 //   restart-6  The state is marked until all replicas have closed the gaps, and serves no command meanwhile. Any owner
@@ -19,7 +19,8 @@
 // Owns: nothing.
 #include "core/strict/term.h"
 
-enum { NUMBERS_PER_MS = (1 << 24) / 1000, GAP_BITS = 32, RANDOM_SHIFT = 24 };
+// Release 0.5.0 counted 2^24 numbers per second. Rounding that up also exceeds its random part.
+enum { NUMBERS_PER_MS = (1 << 24) / 1000 + 1, GAP_BITS = 32, RANDOM_SHIFT = 16 };
 
 bool gr_restart_is_automatic(const struct gr_node *node)
 {
@@ -159,9 +160,9 @@ static void close_gaps(
 }
 
 // restart-4. The time is above the numbers that lost stores may have used, because it advances faster than writes do.
-// The result is ahead of the time only if the known numbers are. A later restart that knows less could otherwise choose
-// lower numbers, which the contexts of remaining records and hints would cover. The random part separates two restarts
-// from the same remains.
+// The result is ahead of the time only if the known numbers are, and then by at most nine minutes more. A later restart
+// that knows less could otherwise choose lower numbers, which the contexts of remaining records and hints would cover.
+// The time or the random part separates two restarts from the same remains.
 static uint64_t unused_number(const struct gr_node *node, const struct gr_term *term)
 {
     uint64_t known = GR_MAX(term->state.last, gr_restart_highest(term));
