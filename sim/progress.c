@@ -11,7 +11,7 @@
 //   progress-2  A strict read may be STALE unless every owner is reachable and known to be the only
 //       holders (get_bounded-3).
 //   progress-3  A command may be indeterminate if it was sent to a coordinator that was not reachable
-//       or had no quorum itself (route-2). It may be refused only as BUSY or KEY_LOCKED, or as an increment
+//       or had no quorum itself (route-2). It may be refused only as BUSY, as KEY_LOCKED after a pause, or as an increment
 //       whose owner's store has failed (route-4). It can also time out at a slow node that is not demoted yet.
 //   progress-4  A request is excused while its reachable nodes disagree about the ring or about the
 //       holders of its partition, unless it needs only voters that its own node has listed.
@@ -22,7 +22,7 @@
 //   progress-7  A command may find its key locked while another command on that key has met a fault
 //       and is overdue. Without an owner, that command keeps the lock until its write ends (execute-5).
 //       At a failing coordinator it can also outlast the NO_REPLY that its client has got. A plain SET may find
-//       its key locked too if no second owner can assign its dot.
+//       its key locked too if N is 1.
 //   progress-8  A request that may use a degraded read needs one voter, and a fallback node for each
 //       further one. Its node must have known throughout that the other owners were unreachable.
 //       An owner at another site can replace the fallback node (get_degraded-6). A command may be refused if the
@@ -423,7 +423,7 @@ static bool is_behind_failing_command(const struct sim *sim, const struct sim_op
         other++)
         behind |=
             has_overdue_request(sim, other, op) || runs_at_coordinator(sim, &other->request, op);
-    bool has_one_owner = op->kind == SIM_SET && __builtin_popcount(op->voters) == 1; // put-8
+    bool has_one_owner = op->kind == SIM_SET && sim_replicas(sim) == 1; // put-8
     return behind && (is_command(op) || op->coordinator != 0 || has_one_owner);
 }
 
@@ -512,6 +512,15 @@ static enum sim_verdict find_excuse(const struct sim *sim, const struct sim_op *
     return is_behind_failing_command(sim, op) ? SIM_EXCUSED_LOCKED : SIM_CHECKED;
 }
 
+// progress-3.
+static bool had_paused_coordinator(const struct sim *sim, const struct sim_op *op)
+{
+    bool was_paused = false;
+    for (int n = 0; n < sim->node_count; n++)
+        was_paused |= (op->coordinator >> n & 1) && sim->node[n].paused_until > op->issued_ns;
+    return was_paused;
+}
+
 static bool is_permitted(const struct sim *sim, const struct sim_op *op, enum sim_verdict excuse,
     const struct gr_result *result)
 {
@@ -530,7 +539,7 @@ static bool is_permitted(const struct sim *sim, const struct sim_op *op, enum si
         return err == GR_ERR_KEY_LOCKED;
     case SIM_EXCUSED_COORDINATOR:
         return result->outcome == GR_INDETERMINATE || store_failed || err == GR_ERR_BUSY ||
-               err == GR_ERR_KEY_LOCKED ||
+               (err == GR_ERR_KEY_LOCKED && had_paused_coordinator(sim, op)) ||
                (err == GR_ERR_TIMEOUT && sim_plan_has(&sim->plan, SIM_IMPAIRED));
     default:
         return false;

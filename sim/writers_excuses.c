@@ -8,9 +8,10 @@
 //   writers_excuses-2  That is no excuse if the read had time to wait for a reachable owner with the write,
 //       and every owner without it had to mark its answer (missed-1, missed-3).
 //   writers_excuses-3  A write that had time waits for W of the reachable owners (put_spread-2).
-//   writers_excuses-4  A plain SET may miss a write if its dot came from an unmarked owner, the only owner or no owner,
-//       or if its read failed. That write may win only if the two used different nodes or incarnations,
-//       within the difference of their clocks. An increment may also remain if no owner acknowledged both.
+//   writers_excuses-4  A plain SET may miss a write if its dot came from an unmarked owner or from no owner, if its read
+//       failed, or if N is 1 and only a hint had the write. That write may win only if the two used different nodes
+//       or incarnations, within the difference of their clocks.
+//       An increment may also remain if no owner acknowledged both.
 //   writers_excuses-5  A lost copy excuses the reads that begin before all owners have the write again.
 #include "sim/world.h"
 
@@ -159,7 +160,8 @@ static bool may_miss(const struct sim *sim, const struct sim_writer_key *key,
     return write->outcome != GR_DONE || !op->is_settled || write->losses != key->losses ||
            !had_time(sim, op) ||
            (op->readers != 0 ? excuse_read(sim, key, op, index) != SIM_CHECKED
-                             : sim->ring.n == 1 || !(assigner & owners_of(sim, key)) ||
+                             : (sim->ring.n == 1 && write->primaries == 0) ||
+                                   !(assigner & owners_of(sim, key)) ||
                                    has_unmarked(sim, op, write, assigner));
 }
 
