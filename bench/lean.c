@@ -108,6 +108,9 @@ static void emit(void *host, const struct gr_effect *effect)
     case GR_EFFECT_ACKED:
         gr_redis_acked(self->session, effect->ticket, effect->acks, effect->durable);
         break;
+    case GR_EFFECT_ORDERED:
+        (void)gr_redis_ordered(self->session, effect->ticket);
+        break;
     default:
         break;
     }
@@ -416,7 +419,10 @@ int main(int argc, char **argv)
         gr_writer_init(&input[0], 1 << 20);
         lean_command(&input[0], workload->fill, key, random_key);
         gr_redis_input(node[0].session, gr_writer_bytes(&input[0]));
-        settle();
+        for (settle(); gr_redis_output(node[0].session)->size == 0; settle()) {
+            gr_assert(now.ns < gr_span_ms(120000).ns);
+            now = gr_instant_after(now, gr_span_ms(1)); // The partition elects its coordinator.
+        }
         expect_replies(&node[0], workload, 0);
         gr_writer_deinit(&input[0]);
     }

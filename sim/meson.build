@@ -58,7 +58,7 @@ sim_sources = files(
 # What unit tests may use without a world.
 sim_plan_lib = static_library(
     'sim_plan',
-    files('known.c', 'minimise.c', 'pipelines.c',
+    files('known.c', 'minimise.c', 'pipelines.c', 'runs.c',
     'plan.c', 'pool.c'),
     include_directories: [inc, inc_top],
     dependencies: gr_base_dep,

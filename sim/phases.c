@@ -64,7 +64,7 @@ static void build_nodes(struct sim *sim)
             sim->transactions.is_local ? GR_QUORUM_LOCAL : (uint8_t)(sim->ring.n / 2 + 1);
         host->config.canary = sim->options->canary;
         // Claims order the commands until the switchover.
-        host->config.skips_terms = sim->scenario != SIM_SCENARIO_NONE && sim->plan.seed % 32 == 26;
+        host->config.skips_terms = sim->transactions.uses_claims;
         host->config.groups_commands =
             sim->strict.is_conditional; // The other oracles need a dot for each command.
         host->config.is_available = sim_is_available(sim);
@@ -76,6 +76,7 @@ static void build_nodes(struct sim *sim)
         host->config.page_rows = draw_page_rows(sim, turn);
         draw_write_sizes(sim, &host->config);
         host->config.read_batch_max = turn % 2 == 0 ? 2 : GR_MATCH_KEYS_MAX;
+        host->config.change_slots = turn % 3 == 1 ? 2 : 64;
         host->config.index_page_rows = turn % 3 == 0 ? 4 : 128;
         if (sim->plan.seed % 4 != 0) {
             host->config.stage_bytes = turn % 3 == 0 ? host->config.stage_bytes : 1;

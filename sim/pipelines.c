@@ -23,7 +23,6 @@ const struct gr_declaration *sim_pipeline_declare(
         arena, struct gr_declared_key, (size_t)SIM_TX_PIPELINE_MAX * SIM_TX_STEPS_MAX);
     declared->key = key;
     declared->units = op->is_combined ? (uint8_t)op->pipelined : 1;
-    declared->is_ordered = declared->units > 1 && !op->overlaps;
     for (const struct sim_tx_op *unit = op; unit < op + declared->units; unit++) {
         for (const struct sim_tx_step *step = unit->step; step < unit->step + unit->count; step++) {
             struct gr_bytes *name = gr_arena_new(arena, struct gr_bytes);
@@ -38,14 +37,6 @@ const struct gr_declaration *sim_pipeline_declare(
     return declared;
 }
 
-// commit_order-4. A Redis session runs the rejected units again, so its client sees no error.
-bool sim_pipeline_is_cut_short(const struct sim_tx_op *last, const struct gr_result *result)
-{
-    const struct gr_unit_outcomes *known = result->outcomes;
-    return last->must && known != NULL && (known->done & (known->done + 1)) == 0 &&
-           (known->done | known->rejected) + 1 == (uint64_t)2 << last->tag.unit;
-}
-
 void sim_pipeline_settle(struct sim_tx_op *last, const struct gr_result *result)
 {
     struct gr_unit_outcomes known =
@@ -53,9 +44,7 @@ void sim_pipeline_settle(struct sim_tx_op *last, const struct gr_result *result)
     for (struct sim_tx_op *op = sim_pipeline_first(last); op <= last; op++) {
         bool is_done = known.done >> op->tag.unit & 1,
              is_rejected = known.rejected >> op->tag.unit & 1;
-        op->err = is_done                                   ? GR_OK
-                  : sim_pipeline_is_cut_short(last, result) ? GR_ERR_RESTART
-                                                            : last->err;
+        op->err = is_done ? GR_OK : last->err;
         op->outcome = is_done ? GR_DONE : is_rejected ? GR_REJECTED : last->outcome;
     }
 }

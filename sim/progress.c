@@ -357,7 +357,7 @@ static bool had_failing_coordinator(const struct sim *sim, const struct sim_op *
 static bool has_listed_quorum(const struct sim *sim, const struct sim_op *op, unsigned nodes)
 {
     unsigned voters = voters_among(sim, op, nodes) & op->listed;
-    if (op->kind == SIM_SET) // After a read, its put takes the list again (update-1).
+    if (op->kind == SIM_SET) // After a read, its put takes the list again (put_dot-2).
         voters &= sim_voters_at(sim, op->node, op->partition);
     int listed = __builtin_popcount(voters);
     return !is_command(op) && op->by_site == 0 && op->freshness != GR_FRESH_STRICT &&
@@ -423,7 +423,7 @@ static bool is_behind_failing_command(const struct sim *sim, const struct sim_op
         other++)
         behind |=
             has_overdue_request(sim, other, op) || runs_at_coordinator(sim, &other->request, op);
-    bool has_one_owner = op->kind == SIM_SET && sim_replicas(sim) == 1; // put-8
+    bool has_one_owner = op->kind == SIM_SET && sim_replicas(sim) == 1; // gate-2
     return behind && (is_command(op) || op->coordinator != 0 || has_one_owner);
 }
 

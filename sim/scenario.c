@@ -125,6 +125,10 @@ void sim_scenario_plan(struct sim *sim)
         plan_sites(sim);
     else if (sim->scenario != SIM_SCENARIO_HEALTHY)
         sim_push(sim, SCENARIO, -1, ms_within(sim, 200, 1000));
+    sim->transactions.uses_claims = sim->plan.seed % 32 == 26;
+    sim->transactions.is_ordered = sim_scenario_is_serial(sim->scenario) &&
+                                   !sim->transactions.uses_claims &&
+                                   sim->scenario != SIM_SCENARIO_SITES && !sim->going[0].on;
 }
 
 // ---- drains ----------------------------------------------------------------------------------

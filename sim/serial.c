@@ -4,12 +4,11 @@
 // and in which a single Redis server would have given the same replies. The reads at the end of the
 // run are part of that history. The order also keeps that of each client's pipelined transactions.
 //
-// Quorum reads are not ordered among themselves, so each one is added to the history on its own. A
-// read is left out if it overlaps a transaction on several keys or one that commits early, because
-// it may see a part of that transaction.
+// Plain reads and writes are part of it too, and each command of their pipelines has its own place.
 //
-// A plain SET that has waited for failover_timeout merges as a concurrent write (put-8). Later replies
-// about its key are excused. The other keys, and the earlier replies, are still checked.
+// Where a request can bypass its coordinator, quorum reads are not ordered among themselves. Each one is then added to
+// the history on its own. It is left out if it overlaps a transaction on several keys or one that commits early,
+// because it may see a part of that transaction.
 //
 // With local quorums each site has its own history. The sites share only the ledgers, so the other site's
 // digits are left out of the replies about those.
@@ -18,19 +17,26 @@
 #include "base/hash.h"
 #include "sim/world.h"
 
-enum { SEEN_MAX = 1 << 16 };
+enum { SEEN_MAX = 1 << 19 };
 
 // A single server, and how far each client has come. The last lane holds the added read.
 struct state {
     struct sim_tx_value key[SIM_TX_KEYS];
     struct sim_tx_value watched[SIM_CLIENTS_MAX];
+    int64_t watchers[SIM_TX_KEYS], touched; // a bit for each client
     int64_t next[SIM_CLIENTS_MAX + 1];
+};
+
+// Steps of an operation that take effect together.
+struct entry {
+    const struct sim_tx_op *op;
+    int first, end;
 };
 
 struct search {
     const struct sim_transactions *all;
     int site;
-    const struct sim_tx_op *lane[SIM_CLIENTS_MAX + 1][SIM_TX_OPS_MAX + SIM_TX_KEYS + 1];
+    struct entry lane[SIM_CLIENTS_MAX + 1][SIM_TX_OPS_MAX * SIM_TX_STEPS_MAX];
     uint64_t seen[SEEN_MAX]; // digests of states; 0: free
     int seen_count;
     int deepest;
@@ -137,16 +143,10 @@ static bool update(const struct sim_tx_step *step, struct sim_tx_value *value)
             take(value, __builtin_ctzll((uint64_t)step->shown.names));
         return step->integer == exists && (step->shown.names & ~old.names) == 0;
     case GR_VERB_MARK:
-        return (step->integer != 0) == exists;
+        return (step->integer & 1) == exists;
     default:
         gr_unreachable("the clients use no other verb");
     }
-}
-
-static bool is_excused(
-    const struct sim_transactions *all, const struct sim_tx_op *op, const struct sim_tx_step *step)
-{
-    return all->unordered[step->key] != 0 && op->ended > all->unordered[step->key];
 }
 
 static struct sim_tx_step as_seen_at(const struct search *search, struct sim_tx_step step)
@@ -166,32 +166,40 @@ static struct sim_tx_step as_seen_at(const struct search *search, struct sim_tx_
     return step;
 }
 
-static bool replay(const struct search *search, const struct sim_tx_op *op, struct state *state)
+static bool replay(const struct search *search, const struct entry *entry, struct state *state)
 {
-    const struct sim_transactions *all = search->all;
-    for (int i = 0; i < op->count; i++) {
+    const struct sim_tx_op *op = entry->op;
+    for (int i = entry->first; i < entry->end; i++) {
         const struct sim_tx_step seen = as_seen_at(search, op->step[i]), *step = &seen;
-        struct sim_tx_value old = at_time(&state->key[step->key], op->now), value = old;
-        bool excused = is_excused(all, op, step);
-        if (step->state != SIM_ANSWERED || step->op == GR_OP_COUNT)
+        struct sim_tx_value old = at_time(&state->key[step->key],
+                                op->run != SIM_RUN_NONE ? step->now : op->now),
+                            value = old;
+        if (step->state != SIM_ANSWERED || step->op == GR_OP_COUNT || step->err == GR_ERR_RESTART)
             continue;
         if (step->op == GR_OP_GET) {
-            if (!shows(step, &value) && !excused)
+            if (!shows(step, &value))
                 return false;
             continue;
         }
         bool wrong = needs_type(step) && value.type != GR_TYPE_NONE && value.type != step->type;
         bool same = wrong == (step->err == GR_ERR_WRONG_TYPE) && (wrong || update(step, &value));
-        if (!same && !excused)
+        if (!same)
             return false;
-        if (!equal(&old, &value)) // an expired value stays for transactions that began earlier
+        if (!equal(&old, &value)) { // an expired value stays for transactions that began earlier
             state->key[step->key] = value;
+            state->touched |= state->watchers[step->key];
+        }
         if (step->verb != GR_VERB_MARK)
             continue;
-        if (op->block && !excused && step->integer == op->mark &&
-            !equal(&state->watched[op->client], &value))
+        if (op->block && step->integer == op->mark &&
+            (!equal(&state->watched[op->client], &value) || (state->touched >> op->client & 1)))
             return false;
         state->watched[op->client] = op->block ? (struct sim_tx_value){0} : value;
+        state->touched &= ~(INT64_C(1) << op->client);
+        for (int key = 0; key < SIM_TX_KEYS; key++)
+            state->watchers[key] &= ~(INT64_C(1) << op->client);
+        state->watchers[step->key] |= (int64_t)(!op->block && search->all->is_ordered)
+                                      << op->client;
     }
     return true;
 }
@@ -235,7 +243,7 @@ static bool find_order(struct search *search, const struct state *state, int dep
 {
     const struct sim_tx_op *first = NULL;
     for (int lane = 0; lane <= SIM_CLIENTS_MAX; lane++) {
-        const struct sim_tx_op *op = search->lane[lane][state->next[lane]];
+        const struct sim_tx_op *op = search->lane[lane][state->next[lane]].op;
         first = op != NULL && (first == NULL || op->ended < first->ended) ? op : first;
     }
     if (first == NULL || !is_new(search, state))
@@ -245,14 +253,15 @@ static bool find_order(struct search *search, const struct state *state, int dep
         search->stuck = first;
     }
     for (int lane = 0; lane <= SIM_CLIENTS_MAX; lane++) {
-        const struct sim_tx_op *op = search->lane[lane][state->next[lane]];
+        const struct entry *entry = &search->lane[lane][state->next[lane]];
+        const struct sim_tx_op *op = entry->op;
         if (op == NULL || op->began > first->ended)
             continue;
         uint64_t lapsed = expired_strings(state, op->ended_ms) & op->keys, deleted = 0;
         do { // execute-8. Any of them may have been deleted.
             struct state after = without_keys(state, deleted);
             after.next[lane]++;
-            if (replay(search, op, &after) && find_order(search, &after, depth + 1))
+            if (replay(search, entry, &after) && find_order(search, &after, depth + 1))
                 return true;
             deleted = (deleted - lapsed) & lapsed;
         } while (deleted != 0);
@@ -260,9 +269,9 @@ static bool find_order(struct search *search, const struct state *state, int dep
     return false;
 }
 
-static bool is_quorum_read(const struct sim_tx_op *op)
+static bool is_unordered_read(const struct sim_transactions *all, const struct sim_tx_op *op)
 {
-    return !op->block && !op->final && op->step[0].op == GR_OP_GET;
+    return !all->is_ordered && !op->block && !op->final && op->step[0].op == GR_OP_GET;
 }
 
 // `read` may be NULL.
@@ -274,11 +283,15 @@ static bool is_serializable(
     memset(search, 0, sizeof *search);
     search->all = all;
     search->site = site;
-    for (const struct sim_tx_op *op = all->op; op < all->op + all->count; op++)
-        if (sim_scenario_site(sim, op->node) == site && !is_quorum_read(op) &&
-            (op->outcome == GR_DONE || !op->block))
-            search->lane[op->client][count[op->client]++] = op;
-    search->lane[SIM_CLIENTS_MAX][0] = read;
+    for (const struct sim_tx_op *op = all->op; op < all->op + all->count; op++) {
+        if (sim_scenario_site(sim, op->node) != site || is_unordered_read(all, op) ||
+            (op->block && op->outcome != GR_DONE))
+            continue;
+        int steps = op->run == SIM_RUN_PIPELINE ? 1 : op->count;
+        for (int i = 0; i < op->count; i += steps)
+            search->lane[op->client][count[op->client]++] = (struct entry){op, i, i + steps};
+    }
+    search->lane[SIM_CLIENTS_MAX][0] = (struct entry){read, 0, 1};
     return find_order(search, &(struct state){0}, 0);
 }
 
@@ -298,16 +311,16 @@ void sim_serial_check(struct sim *sim)
     sim->report->serialized++;
     for (const struct sim_tx_op *op = all->op; op < all->op + all->count; op++)
         for (const struct sim_tx_step *step = op->step; step < op->step + op->count; step++)
-            if (step->state == SIM_ANSWERED && !is_quorum_read(op))
-                sim_count(sim, SIM_REPLIES,
-                    is_excused(all, op, step) ? SIM_EXCUSED_OVERWRITE : SIM_CHECKED);
+            if (step->state == SIM_ANSWERED && !is_unordered_read(all, op))
+                sim_count(sim, SIM_REPLIES, SIM_CHECKED);
     for (int site = 0; site < sim->plan.sites; site++)
         if (!is_serializable(sim, search, site, NULL))
             sim_oracle_fail(&sim->oracle, "no serial order explains the replies up to operation %d",
                 (int)(search->stuck - all->op));
     for (const struct sim_tx_op *op = all->op; op < all->op + all->count && !sim->oracle.failed;
         op++)
-        if (is_quorum_read(op) && !may_see_part(all, op) && !is_serializable(sim, search, 0, op))
+        if (is_unordered_read(all, op) && !may_see_part(all, op) &&
+            !is_serializable(sim, search, 0, op))
             sim_oracle_fail(&sim->oracle, "no serial order explains the read of operation %d",
                 (int)(op - all->op));
     gr_hook_memory(search, 0);

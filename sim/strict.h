@@ -80,7 +80,7 @@ struct sim_strict_op {
     int count;
     int units;        // 0: it is no transaction
     bool is_parallel; // its steps on different keys are sent together
-    bool declares, discards, ordered;
+    bool declares, discards;
     struct gr_transaction_tag attempt;
     bool has_failed, is_ending, restarts;
     enum gr_outcome outcome;

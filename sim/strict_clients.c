@@ -146,7 +146,6 @@ static void draw_block(struct sim_strict *strict, struct sim_strict_op *op)
     op->units = op->declares && below(strict, 4) == 0 ? GR_MIN(op->count, SIM_STRICT_UNITS_MAX) : 1;
     op->is_parallel = op->units == 1 && below(strict, 2) == 0;
     op->discards = op->units == 1 && below(strict, 16) == 0;
-    op->ordered = op->units == 1 && below(strict, 8) == 0;
     for (int i = 0; i < op->count; i++) {
         op->step[i] = sim_strict_draw_step(strict, op->tag, true);
         op->step[i].unit = i * op->units / op->count;
@@ -227,9 +226,7 @@ static const struct gr_declaration *declare(
     struct gr_declaration *declared = gr_arena_new(arena, struct gr_declaration);
     struct gr_declared_key *key =
         gr_arena_array(arena, struct gr_declared_key, SIM_STRICT_STEPS_MAX);
-    *declared = (struct gr_declaration){.key = key,
-        .units = (uint8_t)op->units,
-        .is_ordered = op->units > 1 && sim->plan.seed % 3 != 0};
+    *declared = (struct gr_declaration){.key = key, .units = (uint8_t)op->units};
     for (const struct sim_strict_step *step = op->step; step < op->step + op->count; step++) {
         struct gr_scope scope = names_of(arena, step);
         scope.count = step->type == GR_TYPE_LIST || step->number % 3 == 0 ? 0 : scope.count;
@@ -330,7 +327,7 @@ static void go_on(struct sim *sim, struct sim_strict_op *op)
     bool aborts = op->has_failed || op->discards;
     sim_tell(sim, "strict %d %s", number_of(sim, op), aborts ? "aborts" : "commits");
     submit(sim, op, SIM_STRICT_STEPS_MAX,
-        &(struct gr_request){.op = aborts ? GR_OP_ABORT : GR_OP_COMMIT, .ordered = op->ordered});
+        &(struct gr_request){.op = aborts ? GR_OP_ABORT : GR_OP_COMMIT});
 }
 
 static struct sim_strict_op *begin(struct sim *sim, const struct sim_strict_op *drawn)

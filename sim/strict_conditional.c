@@ -74,7 +74,6 @@ static void draw_block(struct sim_strict *strict, struct sim_strict_op *op)
     op->units = op->declares && below(strict, 4) == 0 ? op->count / 2 : 1;
     op->is_parallel = op->units == 1 && below(strict, 2) == 0;
     op->discards = op->units == 1 && below(strict, 16) == 0;
-    op->ordered = op->units == 1 && below(strict, 8) == 0;
     for (int i = 0, position = 0; i < op->count; i++, position++) {
         struct sim_strict_step *step = &op->step[i];
         int unit = i * op->units / op->count;

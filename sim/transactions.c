@@ -8,7 +8,7 @@
 #include "core/data/score.h"
 #include "sim/world.h"
 
-enum kind { COMMAND, READ_KEY, PLAIN_SET, BLOCK, MOVE, LIMIT, WATCH, COUNT, BARRIER, KINDS };
+enum kind { COMMAND, READ_KEY, PLAIN_SET, BLOCK, MOVE, LIMIT, WATCH, COUNT, BARRIER, RUN, KINDS };
 
 enum { POLL_MS = 100, LONG_TTL_MS = 1 << 30, TICKETS_PER_OP = SIM_TX_STEPS_MAX + 1 };
 
@@ -47,8 +47,11 @@ void sim_transactions_init(struct sim *sim)
         all->key[k] = gr_key_make(gr_bytes_text("blocks"), gr_bytes_text(key[k]));
     all->kinds = below(all, 1u << KINDS) | 1u << below(all, KINDS);
     all->exceeds_write = sim->node[0].config.write_elements < SIM_TX_NAMES;
-    if (all->exceeds_write) // a plain read may see the steps of a transaction that exceeds the write size
-        all->kinds = (all->kinds & ~(1u << READ_KEY)) | 1u << BLOCK;
+    if (all->exceeds_write)
+        all->kinds |= 1u << BLOCK;
+    if (!all->is_ordered && sim_scenario_is_serial(sim->scenario))
+        all->kinds =
+            (all->kinds & ~(1u << RUN | (unsigned)all->exceeds_write << READ_KEY)) | 1u << BLOCK;
     all->paged = sim->node[0].config.page_rows <= SIM_TX_NAMES;
     all->sorted = all->paged || sim->plan.seed / 32 % 2 == 1;
     all->hot = below(all, 900);
@@ -207,26 +210,32 @@ static unsigned keys_in_use(const struct sim *sim, bool exclusively)
     return keys;
 }
 
-// Only a plain SET at the coordinator is ordered against commands. Elsewhere the key has to be idle.
+// Where it may bypass its coordinator, the key has to be idle. Otherwise the SET becomes a command.
 static void draw_plain_set(struct sim *sim, struct sim_tx_op *op, enum sim_tx_key key)
 {
     struct sim_transactions *all = &sim->transactions;
     add(op, key, GR_VERB_SET)->number = 1 + below(all, 1000000);
-    if (!sim_scenario_is_serial(sim->scenario))
+    if (!sim_scenario_is_serial(sim->scenario) || all->is_ordered)
         return;
     op->exclusive =
         !(keys_in_use(sim, false) >> key & 1) && sim->now - all->used_ns[key] >= IDLE_MS * MS;
-    if (sim->scenario != SIM_SCENARIO_HEALTHY) { // the coordinator changes, so it becomes a command
-        op->step[0].want_old = !op->exclusive;
-        return;
+    op->step[0].want_old = !op->exclusive;
+}
+
+static void draw_run(struct sim_transactions *all, struct sim_tx_op *op)
+{
+    op->run = below(all, 2) == 0 ? SIM_RUN_COMMAND : SIM_RUN_PIPELINE;
+    bool reads = below(all, 2) == 0;
+    for (uint32_t count = 2 + below(all, 4); op->count < 2 || count > 0; count -= count > 0) {
+        enum sim_tx_key key = below(all, 2) == 0 ? draw_key(all) : below(all, SIM_TX_LIMITER);
+        if (op->run == SIM_RUN_COMMAND && (op->keys >> key & 1))
+            continue;
+        reads ^= op->run == SIM_RUN_PIPELINE && below(all, 4) == 0;
+        if (reads)
+            add_read(op, key);
+        else
+            add(op, key, GR_VERB_SET)->number = 1 + below(all, 1000000);
     }
-    uint32_t partition = gr_ring_partition(&sim->ring, all->key[key].slot);
-    const uint16_t *owner = gr_ring_owners(&sim->ring, partition);
-    if (!op->exclusive)
-        op->node = owner[0];
-    for (int i = 0; i < sim->ring.n && op->exclusive && all->written[key].counter != 0; i++)
-        if (!sim_has_seen(sim, owner[i], partition, &all->written[key]))
-            op->node = owner[i]; // it has to learn what it replaces from the others
 }
 
 static void draw(struct sim *sim, struct sim_tx_op *op)
@@ -236,13 +245,14 @@ static void draw(struct sim *sim, struct sim_tx_op *op)
     while (!(all->kinds >> kind & 1))
         kind = below(all, KINDS);
     kind = sim_scenario_site(sim, op->node) != 0 ? COUNT : kind;
-    op->ordered = below(all, 8) == 0;
     if (kind == COMMAND) {
         add_command(all, op, draw_key(all));
     } else if (kind == READ_KEY) {
         add_read(op, draw_key(all));
     } else if (kind == PLAIN_SET) {
         draw_plain_set(sim, op, draw_key(all));
+    } else if (kind == RUN) {
+        draw_run(all, op);
     } else if (kind == BLOCK || kind == BARRIER) {
         draw_block(sim, op, kind == BARRIER);
     } else if (kind == MOVE) {
@@ -270,6 +280,7 @@ static void submit(struct sim *sim, struct sim_tx_op *op, int step, struct gr_re
     request->ticket = TRANSACTION_TICKET + number;
     request->id = (struct gr_request_id){TRANSACTION_TICKET, number};
     request->transaction = op->tag;
+    request->run = sim_run_tag(sim, op, step);
     struct gr_arena arena = {0};
     if (step == 0 && op->declares && !op->tag.is_alone && op->tag.unit == 0)
         request->transaction.declared = sim_pipeline_declare(sim, op, &arena);
@@ -295,6 +306,7 @@ static void send_step(struct sim *sim, struct sim_tx_op *op, int index)
                            step->verb == GR_VERB_ADD;
     step->expires = step->ttl_ms == 0 ? 0 : op->now + step->ttl_ms;
     step->state = SIM_SENT;
+    step->sent_ns = sim->now;
     sim_transactions_note_stored(sim, step);
     struct gr_request request = {.op = step->op,
         .verb = step->verb,
@@ -370,7 +382,9 @@ static void go_on(struct sim *sim, struct sim_tx_op *op)
     bool done = true;
     for (int i = 0; i < op->count && is_running(sim, op); i++) {
         struct sim_tx_step *step = &op->step[i];
-        bool waits = op->parallel ? busy >> step->key & 1 : busy != 0;
+        bool waits = op->run != SIM_RUN_NONE ? !sim_run_admits(op, i)
+                     : op->parallel          ? busy >> step->key & 1
+                                             : busy != 0;
         if (step->state == SIM_UNSENT && !waits && (op->failed || !is_needed(op, i)))
             step->state = SIM_SKIPPED;
         else if (step->state == SIM_UNSENT && !waits)
@@ -389,8 +403,8 @@ static void go_on(struct sim *sim, struct sim_tx_op *op)
     }
     op->ending = true;
     bool aborts = op->failed || (op->discards && !op->early);
-    submit(sim, op, SIM_TX_STEPS_MAX,
-        &(struct gr_request){.op = aborts ? GR_OP_ABORT : GR_OP_COMMIT, .ordered = op->ordered});
+    submit(
+        sim, op, SIM_TX_STEPS_MAX, &(struct gr_request){.op = aborts ? GR_OP_ABORT : GR_OP_COMMIT});
 }
 
 static void begin_attempt(struct sim *sim, struct sim_tx_op *op)
@@ -448,8 +462,7 @@ static void draw_pipeline(struct sim *sim, struct sim_tx_op *first)
         first[i].pipelined = count;
         first[i].position = i;
         first[i].is_combined = first[i].declares = true;
-        first[i].overlaps = !sim_scenario_is_serial(sim->scenario) && sim->plan.seed % 3 == 0;
-        first[i].ordered = first[i].discards = false;
+        first[i].discards = false;
     }
 }
 
@@ -531,6 +544,8 @@ static void keep_reply(struct sim *sim, struct sim_tx_step *step, const struct g
     step->existed = result->existed;
     step->written = result->written;
     step->integer = result->integer;
+    step->changed_ns = result->changed_at.ns;
+    step->now = result->now.ms;
     step->shown =
         result->err == GR_OK ? sim_transactions_shown(sim, result) : (struct sim_tx_value){0};
 }
@@ -542,10 +557,6 @@ static void end_operation(struct sim *sim, struct sim_tx_op *op)
     op->ended_ms = sim_clocks_time(sim, op->node).ms;
     for (int key = 0; key < SIM_TX_KEYS; key++)
         all->used_ns[key] = op->keys >> key & 1 ? sim->now : all->used_ns[key];
-    uint64_t *unordered = &all->unordered[op->step[0].key];
-    if (sim_tx_is_plain_set(op) && (*unordered == 0 || op->began < *unordered) &&
-        sim->now - op->began_ns >= sim->node[op->node].config.failover_timeout.ns)
-        *unordered = op->began;
     if (!op->block && op->step[0].verb == GR_VERB_MARK && op->err == GR_OK)
         all->client[op->client].watch = op;
     int64_t pause = sim_within(&all->random, 1, all->pace_us);
@@ -586,31 +597,34 @@ static int64_t think(struct sim *sim)
     return sim_within(&all->random, 1, slow ? 400000 : 500);
 }
 
-void sim_transactions_saw(
-    struct sim *sim, const struct gr_command *command, const struct gr_result *read)
+void sim_transactions_ordered(struct sim *sim, uint64_t ticket)
 {
-    struct sim_tx_op *next = NULL;
-    if (command->request.ticket < TRANSACTION_TICKET) // the removal of expired elements
+    if (ticket < TRANSACTION_TICKET || ticket >= WRITER_TICKET)
         return;
-    for (uint32_t i = command->combined_count + 1; i-- > 0;) {
-        uint64_t ticket = i == 0 ? command->request.ticket : command->combined[i - 1];
-        struct sim_tx_op *op =
-            &sim->transactions.op[(ticket - TRANSACTION_TICKET) / TICKETS_PER_OP];
-        op->now = read->now.ms;
-        op->step[0].follows = sim->transactions.written[op->step[0].key];
-        op->combined = next;
-        next = op;
-    }
+    int number = (int)(ticket - TRANSACTION_TICKET);
+    struct sim_tx_op *op = &sim->transactions.op[number / TICKETS_PER_OP];
+    op->step[number % TICKETS_PER_OP].is_ordered = true;
+    if (op->run != SIM_RUN_NONE)
+        wake(sim, op->client, 0);
+}
+
+static void on_run_result(struct sim *sim, struct sim_tx_op *op)
+{
+    if (sim_run_end(sim, op))
+        end_attempt(sim, op);
+    else
+        wake(sim, op->client, 0);
 }
 
 void sim_transactions_result(struct sim *sim, const struct gr_result *result)
 {
     int number = (int)(result->ticket - TRANSACTION_TICKET), index = number % TICKETS_PER_OP;
     struct sim_tx_op *op = &sim->transactions.op[number / TICKETS_PER_OP];
-    sim_tell(sim, "operation %d.%d is answered: %s%s, integer %lld, existed %d, written %d",
+    sim_tell(sim,
+        "operation %d.%d is answered: %s%s, integer %lld, existed %d, written %d, type %d, changed at %.3f",
         number / TICKETS_PER_OP, index, gr_err_info(result->err)->name,
         result->aborted ? ", aborted" : "", (long long)result->integer, result->existed,
-        result->written);
+        result->written, result->value.type, (double)result->changed_at.ns / MS);
     bool ends = index == SIM_TX_STEPS_MAX;
     if (op->in_flight-- == 0 || (ends ? !op->ending : op->step[index].state != SIM_SENT)) {
         sim_oracle_fail(&sim->oracle, "operation %d is answered twice", number / TICKETS_PER_OP);
@@ -624,6 +638,10 @@ void sim_transactions_result(struct sim *sim, const struct gr_result *result)
     if (!ends && op->block)
         op->step[index].follows = sim->transactions.written[op->step[index].key];
     sim_transactions_check_step(sim, op, ends ? NULL : &op->step[index], result);
+    if (op->run != SIM_RUN_NONE) {
+        on_run_result(sim, op);
+        return;
+    }
     if (!op->failed && (ends || result->aborted || !op->block)) {
         op->outcome = result->op == GR_OP_ABORT ? GR_REJECTED : result->outcome;
         op->err = result->err;

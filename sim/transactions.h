@@ -66,6 +66,9 @@ struct sim_tx_step {
     enum gr_outcome outcome;
     enum gr_err err;
     bool existed, written;
+    bool is_ordered;             // A plain write has taken effect.
+    int64_t sent_ns, changed_ns; // See `changed_at` of the result.
+    int64_t now;                 // A plain request has used this time for expiry.
     int64_t integer;
     int64_t stored; // of an increment of a ledger: the sum that all owners had when it was sent
     struct gr_dot follows;     // the key's latest write by a command when this step was decided
@@ -81,22 +84,23 @@ struct sim_tx_op {
     uint64_t life; // of that node
     struct sim_tx_step step[SIM_TX_STEPS_MAX];
     int count;
-    unsigned keys;  // a bit for each
-    bool block;     // a transaction
+    unsigned keys; // a bit for each
+    bool block;    // a transaction
+    // Several plain reads or writes: of one command, or of as many commands.
+    enum { SIM_RUN_NONE, SIM_RUN_COMMAND, SIM_RUN_PIPELINE } run;
     bool parallel;  // its steps on different keys are sent together
-    bool ordered;   // GR_OP_COMMIT
     bool discards;  // it ends with GR_OP_ABORT
     bool early;     // it may commit before its end: it has a barrier
     bool was_split; // it has written a collection before its commit, because of the write size
     bool spans;     // it was open when a link of its node came up
-    bool exclusive; // a plain SET away from the coordinator: nothing else uses the key meanwhile
-    bool must;      // succeed
-    bool final;     // a read of all replicas at the end
-    bool declares;  // its keys, so that it can run in a group
+    bool
+        exclusive; // a plain SET that may bypass its coordinator: nothing else uses the key meanwhile
+    bool must;     // succeed
+    bool final;    // a read of all replicas at the end
+    bool declares; // its keys, so that it can run in a group
     // It is one of `pipelined` consecutive operations that its client has sent together; 0: it is not.
     int pipelined, position;
     bool is_combined; // those are the units of one attempt
-    bool overlaps;    // they may become visible in any order, as with write_order = overlap
     struct gr_transaction_tag tag;
     int64_t now, mark; // the time that it used for expiry; the reply to its WATCH
     int64_t ended_ms;  // the time of its node when it ended
@@ -140,20 +144,21 @@ struct sim_transactions {
     int64_t used_ns[SIM_TX_KEYS];             // when an operation on the key last ended
     struct gr_dot written[SIM_TX_KEYS];       // the latest write by a command or transaction
     struct sim_tx_write latest[SIM_NODES_MAX];
-    // When the first plain SET of each key began that waited for failover_timeout, in the order of
-    // events, or 0. That SET may be a concurrent write.
-    uint64_t unordered[SIM_TX_KEYS];
     // scenario.c
     int draining;         // a node, or -1
     int64_t change_ns;    // when the drain began, or the split last changed
     int splits, spanning; // the latter: operations that have `spans`
     bool split;
-    bool has_drains;
-    bool is_local; // the cluster's R and W are
+    bool has_drains, uses_claims;
+    bool is_ordered; // Every plain request reaches its coordinator.
+    bool is_local;   // the cluster's R and W are
 };
 
+// Or a run, whose writes are all plain.
 static inline bool sim_tx_is_plain_set(const struct sim_tx_op *op)
 {
+    if (op->run != SIM_RUN_NONE)
+        return true;
     const struct sim_tx_step *step = &op->step[0];
     return !op->block && step->op == GR_OP_UPDATE && step->verb == GR_VERB_SET && !step->nx &&
            !step->want_old;
@@ -165,12 +170,20 @@ struct sim_loss;
 void sim_transactions_init(struct sim *sim);
 void sim_transactions_act(struct sim *sim, int client);
 void sim_transactions_result(struct sim *sim, const struct gr_result *result);
+void sim_transactions_ordered(struct sim *sim, uint64_t ticket);
 // The coordinator of a single command has decided it.
 void sim_transactions_saw(
     struct sim *sim, const struct gr_command *command, const struct gr_result *read);
 // Waits for the operations that are open. Then reads
 // every key from all its replicas. These reads are the last SIM_TX_KEYS operations.
 void sim_transactions_read_all(struct sim *sim);
+
+// runs.c
+// The step of a run may be sent.
+bool sim_run_admits(const struct sim_tx_op *op, int index);
+struct gr_run_tag sim_run_tag(const struct sim *sim, const struct sim_tx_op *op, int index);
+// Returns false while a step has no reply. Otherwise it sets the outcome.
+bool sim_run_end(const struct sim *sim, struct sim_tx_op *op);
 
 // pipelines.c
 // Describes the keys of the attempt that begins with `op`. The result is in the arena.
@@ -182,8 +195,6 @@ struct sim_tx_op *sim_pipeline_next(struct sim_tx_op *op);
 struct sim_tx_op *sim_pipeline_first(struct sim_tx_op *op);
 // The attempt has ended with this result during unit `last`. Gives each unit so far its outcome.
 void sim_pipeline_settle(struct sim_tx_op *last, const struct gr_result *result);
-// The first units have committed, and the others have not begun to.
-bool sim_pipeline_is_cut_short(const struct sim_tx_op *last, const struct gr_result *result);
 // The two operations are being committed by one group.
 bool sim_pipeline_shares_commit(const struct sim_tx_op *a, const struct sim_tx_op *b);
 

@@ -20,12 +20,10 @@
 //       An operation that is open when an owner's link comes up may open one more (ownerless-3).
 //   transactions_oracle-9  Without failures, an operation succeeds only after W owners have the
 //       writes that its coordinators executed before it.
-//   transactions_oracle-10  Without failures, a pipelined transaction writes only after the earlier ones of
-//       its client have written all their other keys.
-//   transactions_oracle-11  A transaction that succeeds has run all its valid commands.
-//   transactions_oracle-12  With local quorums and no failures, an increment takes less than a round trip to
+//   transactions_oracle-10  A transaction that succeeds has run all its valid commands.
+//   transactions_oracle-11  With local quorums and no failures, an increment takes less than a round trip to
 //       the other site.
-//   transactions_oracle-13  No total is invented. While the owners are cut off, the reply to a single increment
+//   transactions_oracle-12  No total is invented. While the owners are cut off, the reply to a single increment
 //       includes what all of them had stored when it was sent. `conditional = available` gives that up.
 //
 // Rule 3 excuses an increment whose last copy a fault has destroyed (copies-1).
@@ -90,28 +88,14 @@ static void check_register(
     *latest = (struct sim_tx_write){write->dot, number_of(sim, op)};
 }
 
-// transactions_oracle-10.
-static void check_order(struct sim *sim, const struct sim_tx_op *op, enum sim_tx_key key)
-{
-    for (const struct sim_tx_op *earlier = op - op->position; earlier < op; earlier++)
-        for (const struct sim_tx_step *step = earlier->step; step < earlier->step + earlier->count;
-            step++)
-            if (step->state == SIM_ANSWERED && step->written && step->key != key &&
-                writes_of(earlier, 1u << step->key) == 0)
-                sim_oracle_fail(&sim->oracle, "operation %d overtakes operation %d of its pipeline",
-                    number_of(sim, op), number_of(sim, earlier));
-}
-
 static void count_write(struct sim *sim, struct sim_tx_op *op, struct sim_tx_step *step)
 {
     int number = number_of(sim, op);
     step->writes++;
-    if (sim_scenario_is_serial(sim->scenario))
-        check_order(sim, op, step->key);
     const unsigned collections = 1u << SIM_TX_HASH | 1u << SIM_TX_MIXED;
     bool in_steps = sim->transactions.exceeds_write && (collections >> step->key & 1);
     op->was_split |= in_steps && !op->ending;
-    bool is_early = op->early || op->was_split;
+    bool is_early = op->early || op->was_split || op->run == SIM_RUN_PIPELINE;
     if (!in_steps && (step->writes > 1 || (!is_early && writes_of(op, 1u << step->key) > 1)))
         sim_oracle_fail(&sim->oracle, "operation %d writes key %d twice", number, step->key);
     if (op->answered && op->outcome == GR_REJECTED)
@@ -158,6 +142,25 @@ void sim_transactions_named(struct sim *sim, int node, const struct gr_named *wr
         check_write(sim, node, op, &op->step[0], write);
 }
 
+void sim_transactions_saw(
+    struct sim *sim, const struct gr_command *command, const struct gr_result *read)
+{
+    struct sim_tx_op *next = NULL;
+    if (command->request.ticket < TRANSACTION_TICKET) // the removal of expired elements
+        return;
+    for (uint32_t i = command->combined_count + 1; i-- > 0;) {
+        uint64_t ticket = i == 0 ? command->request.ticket : command->combined[i - 1];
+        struct sim_tx_op *op =
+            &sim->transactions.op[(ticket - TRANSACTION_TICKET) / (SIM_TX_STEPS_MAX + 1)];
+        if (op->run != SIM_RUN_NONE)
+            continue;
+        op->now = read->now.ms;
+        op->step[0].follows = sim->transactions.written[op->step[0].key];
+        op->combined = next;
+        next = op;
+    }
+}
+
 static bool must_succeed(const struct sim *sim, const struct sim_tx_op *op)
 {
     if (sim->scenario != SIM_SCENARIO_OWNERLESS || op->final)
@@ -178,7 +181,7 @@ static int64_t total_of(const struct gr_record *ledger, const struct sim_tx_step
     return (int64_t)((sum + gr_score_increments(row)) / GR_NUMBER_ONE);
 }
 
-// transactions_oracle-13. The ledgers only grow, and this scenario destroys no data.
+// transactions_oracle-12. The ledgers only grow, and this scenario destroys no data.
 void sim_transactions_note_stored(struct sim *sim, struct sim_tx_step *step)
 {
     if (sim->scenario != SIM_SCENARIO_OWNERLESS || step->verb != GR_VERB_ADD)
@@ -214,7 +217,7 @@ static bool was_behind_barrier(const struct sim_transactions *all, const struct 
     return false;
 }
 
-// transactions_oracle-12.
+// transactions_oracle-11.
 static void check_latency(struct sim *sim, const struct sim_tx_op *op)
 {
     bool increments =
@@ -231,7 +234,7 @@ void sim_transactions_check_step(struct sim *sim, const struct sim_tx_op *op,
 {
     int number = number_of(sim, op), w = write_quorum(sim, op->node);
     bool restarts =
-        (result->aborted && result->err == GR_ERR_RESTART) || sim_pipeline_is_cut_short(op, result);
+        (result->aborted || op->run == SIM_RUN_COMMAND) && result->err == GR_ERR_RESTART;
     if (must_succeed(sim, op) && result->err != GR_OK && result->err != GR_ERR_WRONG_TYPE &&
         !restarts)
         sim_oracle_fail(&sim->oracle, "operation %d had to succeed: %s", number,
@@ -280,6 +283,9 @@ static void check_earlier_write(
 
 void sim_transactions_check_end(struct sim *sim, const struct sim_tx_op *op)
 {
+    if (op->must && op->run == SIM_RUN_COMMAND && op->outcome == GR_INDETERMINATE)
+        sim_oracle_fail(
+            &sim->oracle, "operation %d writes only some of its keys", number_of(sim, op));
     if (sim->scenario == SIM_SCENARIO_SITES)
         check_latency(sim, op);
     if (op->outcome == GR_REJECTED && writes_of(op, ~0u) > 0)

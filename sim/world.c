@@ -162,6 +162,18 @@ struct emission {
     int node;
 };
 
+static void on_named(struct sim *sim, int n, const struct gr_named *named)
+{
+    if (named->id.run == TRANSACTION_TICKET)
+        sim_transactions_named(sim, n, named);
+    else
+        sim_oracle_named(&sim->oracle, n, named);
+    if (named->id.run == TYPED_TICKET && named->agreed != NULL)
+        sim_typed_agreed(sim, named);
+    if (named->id.run == 0)
+        sim_typed_expires(sim, &named->key);
+}
+
 static void emit(void *host, const struct gr_effect *effect)
 {
     struct emission *emission = host;
@@ -201,6 +213,9 @@ static void emit(void *host, const struct gr_effect *effect)
     case GR_EFFECT_REPLY:
         on_reply(sim, n, effect->result);
         break;
+    case GR_EFFECT_ORDERED:
+        sim_transactions_ordered(sim, effect->ticket);
+        break;
     case GR_EFFECT_ACKED:
         break;
     case GR_EFFECT_HOLDS:
@@ -208,14 +223,7 @@ static void emit(void *host, const struct gr_effect *effect)
         sim_rings_say(sim, n, effect);
         break;
     case GR_EFFECT_NAMED:
-        if (effect->named->id.run == TRANSACTION_TICKET)
-            sim_transactions_named(sim, n, effect->named);
-        else
-            sim_oracle_named(&sim->oracle, n, effect->named);
-        if (effect->named->id.run == TYPED_TICKET && effect->named->agreed != NULL)
-            sim_typed_agreed(sim, effect->named);
-        if (effect->named->id.run == 0)
-            sim_typed_expires(sim, &effect->named->key);
+        on_named(sim, n, effect->named);
         break;
     case GR_EFFECT_SAW:
         if (sim->strict.is_conditional)

@@ -184,14 +184,13 @@ static void end(struct sim *sim, int c, const struct gr_result *result)
     wake(sim, WRITER, sim_within(&sim->writers.random, 1, pause_us));
 }
 
-// The earlier operations of the key whose writes are in that context. A plain SET can have two.
-static unsigned covered_by(struct sim *sim, const struct gr_context *context, bool with_resets)
+// The earlier operations of the key whose writes are in that context.
+static unsigned covered_by(struct sim *sim, const struct gr_context *context)
 {
     const struct sim_writer_key *key = current_key(sim);
     unsigned covered = 0;
     for (const struct sim_writer_op *op = key->op; op < key->op + key->count - 1; op++)
-        if (op->dot.counter != 0 && gr_context_covers(context, &op->dot) &&
-            (!with_resets || op->reset.counter == 0 || gr_context_covers(context, &op->reset)))
+        if (op->dot.counter != 0 && gr_context_covers(context, &op->dot))
             covered |= 1U << (op - key->op);
     return covered;
 }
@@ -200,7 +199,7 @@ static void note_read(
     struct sim *sim, struct sim_writer_op *op, int node, const struct gr_result *read)
 {
     const struct gr_record *state = read->merged != NULL ? read->merged : &read->record;
-    unsigned answered = covered_by(sim, &state->context, true);
+    unsigned answered = covered_by(sim, &state->context);
     op->answered = op->readers == 0 ? answered : op->answered & answered;
     op->read_owners = op->readers == 0 ? read->primaries : GR_MIN(op->read_owners, read->primaries);
     op->readers |= 1U << node;
@@ -282,7 +281,7 @@ static void note_write(
 {
     op->dot = write->dot;
     op->sender = node;
-    op->covered |= covered_by(sim, &write->seen, false);
+    op->covered |= covered_by(sim, &write->seen);
 }
 
 bool sim_writers_effect(struct sim *sim, int node, const struct gr_effect *effect)
@@ -302,9 +301,6 @@ bool sim_writers_effect(struct sim *sim, int node, const struct gr_effect *effec
     }
     if (effect->type == GR_EFFECT_NAMED && is_own(sim, effect->named->id))
         note_write(sim, op, node, effect->named);
-    else if (effect->type == GR_EFFECT_NAMED && effect->named->id.run != WRITER_TICKET &&
-             sim_writer_is_plain(op) && op->dot.counter != 0 && node == op->sender)
-        op->reset = effect->named->dot;
     const struct gr_command *command = effect->command;
     if (effect->type == GR_EFFECT_SAW && command->request.transaction.number == 0 &&
         (command->kind == GR_COMMAND_LOCK

@@ -49,12 +49,11 @@ struct sim_writer_op {
     unsigned answered; // earlier operations that an answer to each of those reads had
     unsigned unmarked; // have answered or assigned a dot without the mark of missed-1
     struct gr_dot dot;
-    struct gr_dot reset; // of the second write of a plain SET (reset-2)
-    int sender;          // of its write
-    unsigned covered;    // earlier operations in the context of that write
-    unsigned may_miss;   // those that a plain SET need not have seen (writers_excuses-4)
-    unsigned spared;     // those that it may have left visible
-    unsigned holders;    // the owners that had it at its reply
+    int sender;        // of its write
+    unsigned covered;  // earlier operations in the context of that write
+    unsigned may_miss; // those that a plain SET need not have seen (writers_excuses-4)
+    unsigned spared;   // those that it may have left visible
+    unsigned holders;  // the owners that had it at its reply
 };
 
 struct sim_writer_key {

@@ -23,15 +23,13 @@ static unsigned owners_of(const struct sim *sim, const struct sim_writer_key *ke
     return owners;
 }
 
-// A plain SET can consist of two writes.
 static unsigned holders_of(
     const struct sim *sim, const struct sim_writer_key *key, const struct sim_writer_op *op)
 {
     unsigned holders = 0;
     for (int n = 0; n < sim->node_count && op->dot.counter != 0; n++)
         if (sim->node[n].node != NULL && !gr_node_damaged(sim->node[n].node, key->partition) &&
-            sim_has_seen(sim, n, key->partition, &op->dot) &&
-            (op->reset.counter == 0 || sim_has_seen(sim, n, key->partition, &op->reset)))
+            sim_has_seen(sim, n, key->partition, &op->dot))
             holders |= 1U << n;
     return holders & owners_of(sim, key);
 }
@@ -135,10 +133,7 @@ static enum sim_verdict excuse_read(const struct sim *sim, const struct sim_writ
         return SIM_EXCUSED_COPY;
     if (!op->is_settled || (lacking != 0 && (!write->is_settled || write->moves != op->moves)))
         return SIM_EXCUSED_OVERLAP;
-    int acknowledged = write->reset.counter == 0
-                           ? write->primaries
-                           : GR_MIN(write->primaries, __builtin_popcount(write->holders));
-    bool overlaps = acknowledged + op->read_owners > sim->ring.n ||
+    bool overlaps = write->primaries + op->read_owners > sim->ring.n ||
                     __builtin_popcount(lacking) < op->read_owners;
     bool had_to_wait = had_time(sim, op) &&
                        (reached_by(sim, op, op->readers | 1U << op->node) & op->has[index]) != 0 &&

@@ -84,8 +84,6 @@ static inline uint32_t host_agreed(void *host, enum gr_agreed_key key)
 {
     if (key == GR_AGREED_CONDITIONAL)
         return ((struct host *)host)->refuses;
-    if (key == GR_AGREED_WRITE_ORDER)
-        return ((struct host *)host)->ordered;
     if (key == GR_AGREED_VALUE_MAX)
         return GR_VALUE_BYTES_MAX;
     if (key == GR_AGREED_R || key == GR_AGREED_W)

@@ -36,7 +36,6 @@ struct host {
     struct gr_ring ring;
     struct gr_redis_shared shared;
     bool refuses; // conditions
-    bool ordered; // write_order = connection
     struct gr_token_key token;
     struct gr_wall wall;
     bool loading, at_once, demo, peer_down;

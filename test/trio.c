@@ -139,6 +139,8 @@ static void emit(void *arg, const struct gr_effect *effect)
         gr_redis_result(session_of(effect->result->ticket), effect->result);
     } else if (effect->type == GR_EFFECT_ACKED && session_of(effect->ticket) != NULL) {
         gr_redis_acked(session_of(effect->ticket), effect->ticket, effect->acks, effect->durable);
+    } else if (effect->type == GR_EFFECT_ORDERED && session_of(effect->ticket) != NULL) {
+        (void)gr_redis_ordered(session_of(effect->ticket), effect->ticket);
     }
     for (int i = 1; i < trio.nodes && effect->type == GR_EFFECT_WORD; i++) {
         next = trio_push(

@@ -51,7 +51,8 @@ TABLE = [
     Row("e2e/reserve e2e/collections e2e/conditions", "full scale", SUITE, "e2e", long="--long"),
     Row("e2e/import e2e/large_keys e2e/words e2e/overload e2e/damage e2e/settings e2e/lua e2e/service e2e/containers",
         "full scale", SUITE, "e2e"),
-    Row("e2e/metadata", "full", SUITE),
+    Row("e2e/metadata e2e/one_redis", "full", SUITE),
+    Row("e2e/redis_history", "full", SUITE, "e2e", releases="0.5.0"),
     Row("e2e/strict_faults", "full scale", SUITE),
     Row("e2e/one_winner e2e/agreement", "full scale bench", SUITE),
     Row("e2e/disk e2e/clocks e2e/relay e2e/scripts e2e/sites e2e/users", "full scale bench", SUITE, "e2e"),
@@ -175,7 +176,7 @@ TABLE = [
     Row(f"{RECOVERIES} bench/recovery/expiry bench/recovery/strings bench/recovery/hashes", "bench",
         "bench/recovery {name}"),
     Row(RECOVERIES, "scale", "bench/recovery --timeout 1800 {name}"),
-    Row("proof/endurance proof/linearizable", "scale", PROOF),
+    Row("proof/endurance proof/linearizable proof/one_redis", "scale", PROOF),
     Row("bench/endurance", "bench", "test/proof/endurance"),
 
     # Other systems. These need root.

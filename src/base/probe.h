@@ -29,7 +29,12 @@
     X(PUT_DEFERRED, "a write was held back from a backlogged peer")                                \
     X(COMMAND_FAILOVER, "a command went to another coordinator")                                   \
     X(COMMAND_CARRIED, "a command carried the state of its sender's replica")                      \
-    X(PUT_RESET, "a plain SET reset an increment that it had missed")                              \
+    X(DOT_WAITED, "a plain write waited at its coordinator")                                       \
+    X(READ_WAITED, "a read waited at its coordinator")                                             \
+    X(RESERVATION_EXPIRED, "a reserved key got no write")                                          \
+    X(RUN_RETRACTED, "a run of plain writes gave its dots back")                                   \
+    X(PUT_BYPASSED, "a plain write proceeded without a coordinator")                               \
+    X(GET_BYPASSED, "a read proceeded without a coordinator")                                      \
     X(COMMAND_WITHOUT_TERM, "a merged command found no term")                                      \
     X(COMMAND_OWNERLESS, "a command was coordinated without an owner")                             \
     X(PEER_SILENT, "a peer left a ping unanswered")                                                \

@@ -14,8 +14,8 @@ enum gr_call_flag {
 // clang-format off
 #define GR_CALL_TABLE(X)                                                                           \
     /* A write at quorum W. */                                                                     \
-    X(PUT, GR_CALL_PATIENT | GR_CALL_LISTENS, ANSWER(ACK) | ANSWER(STATE), on_put_answer,          \
-        gr_put_on_link_down, ignore, gr_put_timer)                                                 \
+    X(PUT, GR_CALL_PATIENT | GR_CALL_LISTENS, ANSWER(ACK), on_put_answer,                          \
+        gr_put_on_link_down, gr_put_on_silence, gr_put_timer)                                                 \
     /* A read at quorum R. */                                                                      \
     X(GET, GR_CALL_PATIENT | GR_CALL_LISTENS, ANSWER(STATE), gr_get_on_message,                    \
         gr_get_on_link_down, gr_get_on_silence, gr_get_timer)                                      \
@@ -23,8 +23,8 @@ enum gr_call_flag {
     X(RECOUNT, GR_CALL_TRACKS, 0, NULL, ignore, ignore, no_timer)                                  \
     /* Gets that share a message. */                                                               \
     X(BATCH, GR_CALL_PATIENT, 0, NULL, gr_get_batch_on_link_down, ignore, gr_get_batch_timer)      \
-    /* A SET that waits for its get, which notices failures and has the timer. */                  \
-    X(UPDATE, GR_CALL_TRACKS, 0, NULL, ignore, ignore, no_timer)                                   \
+    /* Plain writes of one connection that take effect in their order, or together. */             \
+    X(RUN, GR_CALL_TRACKS, 0, NULL, ignore, ignore, gr_run_timer)                                              \
     /* A write or a reply that waits while the node doubts its time. */                            \
     X(HELD, 0, 0, NULL, ignore, ignore, gr_held_timer)                                             \
     /* One page of keys. */                                                                        \

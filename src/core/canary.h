@@ -68,11 +68,16 @@
     X(TTL_DELETED, "ttl-deleted", "script/command_counter sim/transactions", "an increment that survives a DEL loses the counter's TTL") \
     X(OWNERLESS_STALE, "ownerless-stale", "script/command_ownerless sim/transactions", "a node without owners continues a share that it has read") \
     X(OWNERLESS_FORGETS, "ownerless-forgets", "script/command_ownerless sim/transactions", "every increment without an owner opens a share") \
-    X(SET_MISSES, "set-misses", "script/put_reset sim/transactions", "a plain SET resets only the increments that one owner has") \
+    X(SET_MISSES, "set-misses", "unit/plain_order sim/transactions", "a plain SET that bypasses its coordinator does not read first") \
+    X(TERM_UNFOLLOWED, "term-unfollowed", "unit/plain_order sim/transactions", "any owner orders plain requests, whoever has the term") \
+    X(DOT_UNRESERVED, "dot-unreserved", "unit/plain_order sim/transactions", "a dot does not reserve its key") \
+    X(READ_UNLOCKED, "read-unlocked", "unit/plain_order sim/transactions", "a read does not wait for a lock or an agreed write") \
+    X(RUN_SHARES_KEYS, "run-shares-keys", "unit/plain_order sim/transactions", "the dots of a run do not exclude other dots") \
+    X(RUN_SENT_EARLY, "run-sent-early", "unit/plain_order sim/transactions", "each write of a run is sent when its own dot arrives") \
+    X(WATCH_FORGETS, "watch-forgets", "unit/plain_order sim/transactions", "WATCH misses changes that cancel out") \
     X(LOCK_IGNORED, "lock-ignored", "script/lock_writers sim/transactions", "commands do not wait for a transaction's lock") \
-    X(WRITE_UNLOCKED, "write-unlocked", "script/lock_writers sim/transactions", "plain writes and share cleanup do not wait for a lock") \
+    X(WRITE_UNLOCKED, "write-unlocked", "unit/plain_order sim/transactions", "plain writes and share cleanup do not wait for a lock") \
     X(COMMIT_EACH, "commit-each", "script/transaction_two_keys sim/transactions", "a transaction writes a key after every command") \
-    X(UNITS_OVERLAP, "units-overlap", "unit/group sim/transactions", "the pipelined transactions of a connection are committed in parallel") \
     X(OWNER_UNAWAITED, "owner-unawaited", "script/put_awaits_owner sim/transactions", "a hint completes W while a second owner is about to answer") \
     X(STEP_FAILS_ALONE, "step-fails-alone", "sim/transactions", "a transaction commits although one of its steps was refused") \
     X(MANY_TIMES, "many-times", "script/transaction_two_keys sim/transactions", "each command of a transaction reads the clock") \

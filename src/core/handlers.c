@@ -15,14 +15,7 @@
 static void on_put_answer(
     struct gr_node *node, struct gr_call *call, uint16_t peer, const struct gr_message *message)
 {
-    const struct gr_record *report =
-        message->type == GR_MSG_ACK ? &message->ack.report : &message->state.record;
-    if (report->count > 0) {
-        gr_reset_on_report(node, (struct gr_put *)call, peer, report);
-        call = gr_call_find(node, GR_CALL_PUT, message->id);
-    }
-    if (message->type == GR_MSG_ACK && call != NULL)
-        gr_sloppy_on_ack(node, (struct gr_put *)call, peer, message);
+    gr_sloppy_on_ack(node, (struct gr_put *)call, peer, message);
 }
 
 static void on_hint_answer(

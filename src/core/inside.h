@@ -46,8 +46,15 @@ struct gr_coordination {
     uint16_t decliner; // claim-8. It has declined a claim, and may be this node.
     struct gr_instant declined_until;
     uint32_t term_locks; // of `locks`
-    uint16_t leader;     // search-1,
+    uint16_t leader;     // coordinator-2,
     struct gr_instant leads_until;
+    // When an election last found no majority, and node->missed.marks at that time.
+    struct gr_instant failed;
+    uint32_t failed_marks;
+    bool has_promised_self;         // coordinator-3
+    bool wants_bid, is_preferred;   // likewise, until node->bid_timer fires
+    struct gr_instant bids_at;      // No bid begins earlier.
+    struct gr_instant marked_until; // coordinator-6
 };
 
 struct gr_partition {
@@ -128,6 +135,22 @@ enum gr_timer_kind {
     GR_TIMER_UPKEEP,
     GR_TIMER_SURVEY,
     GR_TIMER_HORIZON,
+    GR_TIMER_BID,
+    GR_TIMER_GATE,
+};
+
+// The plain requests that wait at their coordinator, and the keys that are reserved (replica/gate.c).
+struct gr_gate {
+    struct gr_list reservations; // oldest first
+    struct gr_list latches;      // that have such requests
+    struct gr_timer timer;
+    struct gr_instant notices_at;
+};
+
+// When the keys of this node have last changed (replica/changes.c).
+struct gr_changes {
+    struct gr_change_slot *slot; // NULL until it is needed
+    int64_t latest_ns;
 };
 
 // What this node knows of the actors that are over (replica/horizon.c).
@@ -317,6 +340,10 @@ struct gr_node {
     struct gr_patterns patterns; // of strict keys
     struct gr_strict *strict;    // NULL until it is needed
     struct gr_map gathering;     // command/execute_commit.c
+    struct gr_timer bid_timer;   // coordinator-3
+    struct gr_gate gate;
+    struct gr_changes changes;
+    struct gr_map runs; // by the host's number (request/run.c)
     struct gr_moves moves;
 };
 

@@ -19,6 +19,7 @@ struct gr_node_config gr_node_config_default(void)
         .calls_max = 16384,
         .memory_max = 256u << 20,
         .latch_queue_max = 1024,
+        .change_slots = 16384,
         .cache_bytes_max = (size_t)128 << 20,
         .cache_value_max = 4096,
         .cache_keys_percent = 50,
@@ -103,6 +104,8 @@ struct gr_node *gr_node_new(const struct gr_node_config *config)
     node->health.timer.kind = GR_TIMER_HEALTH;
     node->pending_timer.kind = GR_TIMER_PENDING;
     node->survey.timer.kind = GR_TIMER_SURVEY;
+    node->bid_timer.kind = GR_TIMER_BID;
+    node->gate.timer.kind = GR_TIMER_GATE;
     gr_cleanup_init(node, GR_CLEANUP_SWEEP, &gr_sweep_job);
     gr_cleanup_init(node, GR_CLEANUP_CLEAR, &gr_clear_job);
     gr_cleanup_init(node, GR_CLEANUP_GARBAGE, &gr_garbage_job);
@@ -136,6 +139,9 @@ void gr_node_free(struct gr_node *node)
     gr_transactions_deinit(node);
     gr_moves_deinit(node);
     gr_groups_deinit(node);
+    gr_runs_deinit(node);
+    gr_gate_deinit(node);
+    gr_changes_deinit(node);
     gr_locks_deinit(node);
     gr_ownerless_deinit(node);
     for (uint32_t i = 0; i < node->calls.bucket_count; i++)

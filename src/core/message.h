@@ -7,6 +7,7 @@
 #include "core/message_table.h"
 #include "core/request.h"
 
+struct gr_asker;
 struct gr_node;
 struct gr_put;
 
@@ -23,10 +24,12 @@ struct gr_increment {
 
 // What an owner has to know of a write to draw its dot.
 struct gr_draw {
-    bool plain;    // it replaces whatever is there
-    bool may_read; // a plain one that can still read the key first (update-1)
-    bool remove;   // it has no value
-    bool exact;    // it replaces what its client has named: that says nothing of sums
+    bool plain;        // it replaces whatever is there
+    bool may_read;     // a plain one that can still read the key first (put_dot-2)
+    bool is_ordered;   // The owner is asked as the coordinator (gate-1),
+    bool is_exclusive; // and its reservation excludes other dots.
+    bool remove;       // it has no value
+    bool exact;        // it replaces what its client has named: that says nothing of sums
     bool
         is_decided; // never sent: its coordinator has built it under the latch, so it needs no shares
     const struct gr_increment *count; // or NULL
@@ -35,22 +38,23 @@ struct gr_draw {
     struct gr_record shares;          // that travel with that context (counter-4)
 };
 
-// Takes over the client of a put that an owner has refused, because its key is paged or must be read.
-typedef void (*gr_as_command)(struct gr_node *node, const struct gr_put *put);
+// Runs a plain SET as a command, because its key is paged.
+typedef void (*gr_as_command)(
+    struct gr_node *node, const struct gr_asker *asker, const struct gr_request *request);
 
 // A put, whoever draws its dot.
 struct gr_write {
     struct gr_request_id id; // of this request
     struct gr_origin origin;
     struct gr_wall expires;
-    struct gr_wall ttl_from;  // as in struct gr_request
-    uint32_t default_ttl_s;   // not 0: `expires` comes from it
-    bool remove;              // a delete: no value
-    bool plain;               // replaces whatever is there, and `context`
-    gr_as_command read_first; // update-1; NULL: no read can precede it any more
-    bool is_repeat;           // after that read; the statistics have already counted the write
-    bool exact;               // GR_OP_PUT
-    struct gr_record shares;  // of a plain write: what R replicas show
+    struct gr_wall ttl_from; // as in struct gr_request
+    uint32_t default_ttl_s;  // not 0: `expires` comes from it
+    bool remove;             // a delete: no value
+    bool plain;              // replaces whatever is there, and `context`
+    bool is_repeat;          // The statistics have already counted the write (held.c).
+    struct gr_run_tag run;   // as in struct gr_request
+    bool exact;              // GR_OP_PUT
+    struct gr_record shares; // of a plain write: what R replicas show
     // Not empty: the whole write, with provisional dots (data/draft.h). Of the other fields only
     // `id`, `ownerless` and the quorums are used.
     struct gr_record draft;
@@ -95,6 +99,7 @@ struct gr_command {
     bool counted;              // LOCK: the number of elements must be exact
     bool bare;                 // LOCK: the elements of a paged key need no values
     bool ignores_string;       // LOCK: the step needs no string value (kept_value-2)
+    bool only_reads;           // LOCK: the transaction writes nothing (gate-3)
     bool keeps_lock;           // COMMIT
     bool confirms;             // COMMIT: a round follows even if no part writes (commit_parts-4)
     bool follows;              // COMMIT: replicas get this part after the earlier ones (delivery-1)
@@ -146,6 +151,8 @@ struct gr_lock_grant {
     bool lacks_owners;   // fewer than R owners have answered the read (degraded-2)
     bool has_majority;   // `state` has every write that a majority has acknowledged
     bool is_confirmed;   // the read has confirmed the term (term-3)
+    uint64_t version;    // of the key at the coordinator (changes-3), or 0
+    uint32_t age_us;     // with `version`: as in a STATE
     // Never sent.
     enum gr_command_mode mode;
     uint16_t coordinator;

@@ -35,7 +35,6 @@ enum { GR_ACK_CALLS_MAX = 256 };
 struct gr_msg_ack {
     bool durable;                 // An ACK that is not durable is followed by one that is.
     bool has_other_stamp;         // than the DELTA
-    struct gr_record report;      // reset-5
     const uint64_t *further_list; // more calls that get the same ACK (durability-6)
     uint32_t further_count;
 };
@@ -56,6 +55,7 @@ struct gr_msg_read {
     uint64_t owed_to; // not 0: the receiver answers from its hints for this member
     bool without_values;
     bool bounded;        // The answer must have its recency.
+    bool is_ordered;     // The receiver is asked as the coordinator (gate-3).
     gr_term_stamp stamp; // not 0: the answer says if the receiver has this one (term-3)
     bool wants_agreed;   // with `stamp`: the answer lists the receiver's agreed writes (term-4)
 };
@@ -74,6 +74,8 @@ struct gr_msg_state {
     struct gr_recency recency;
     const struct gr_clock *agreed; // NULL unless the READ has asked for it
     bool has_stamp;                // that of the READ
+    bool is_ordered;               // The sender has answered as the coordinator,
+    uint32_t age_us;               // and the key has not changed for so long (changes-2).
     bool has_recency;
     bool unverified; // The sender has not scrubbed the partition since it started.
     bool marked;     // The sender may have missed writes (missed-1).
@@ -93,11 +95,14 @@ struct gr_msg_match {
     const struct gr_key *key_list;
     const uint64_t *fingerprint_list;
     uint32_t key_count;
+    uint64_t ordered;   // Bit i is set if the receiver is asked as the coordinator of key i.
     bool is_for_expiry; // expire-5
 };
 
 struct gr_msg_matched {
-    uint64_t bits; // Bit i is set if key i has its fingerprint.
+    uint64_t bits;            // Bit i is set if key i has its fingerprint.
+    const uint32_t *age_list; // as in a STATE, for those of them that are ordered
+    uint32_t age_count;
 };
 
 // ---- listing, counting and backups -------------------------------------------------------------

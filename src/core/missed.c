@@ -3,14 +3,15 @@
 // Fallback nodes can complete a write that few owners have. R owners without it would then outvote the others.
 //
 //   missed-1  An owner marks its answers after its start, a ring change or a pause of failover_timeout, and after any
-//       member has become unreachable or has returned. The orderly stop of a peer does not count.
+//       member has become unreachable or has returned. The orderly stop of a peer does not count. A new
+//       coordinator marks them too (coordinator-6).
 //   missed-2  The mark of a partition ends when the failure detector reports all unreachable members as
 //       down, and a later poll has confirmed each reachable owner (lag-1). That poll is sent at once, because
 //       marked reads would otherwise wait for a node that has just started.
-//   missed-3  A read whose owners have all marked their answers waits for the other reachable owners.
-//   missed-4  That wait, and those of put_spread-2 and update-1, apply where R + W > N, except to bounded reads
-//       and quorums by site. Together they end failover_timeout after the request arrived. They never
-//       cause a refusal.
+//   missed-3  A read waits for the other reachable owners if its coordinator, or all its owners, have marked their answers.
+//   missed-4  That wait, that of put_spread-2 and the read for a marked coordinator (put_dot-2) apply where R + W > N,
+//       except to bounded reads and quorums by site. The waits end failover_timeout after the request arrived. They
+//       never cause a refusal.
 //
 // Owns: node->missed.
 #include "core/inside.h"
@@ -52,8 +53,9 @@ void gr_missed_on_detector(struct gr_node *node, uint16_t member, bool is_down)
 // Without polls a mark would never end.
 bool gr_node_may_have_missed(const struct gr_node *node, uint32_t partition)
 {
-    return (node->missed.has_cut_link ||
-               node->partition[partition].caught_up.ns <= node->missed.since.ns) &&
+    const struct gr_partition *p = &node->partition[partition];
+    int64_t since_ns = GR_MAX(node->missed.since.ns, p->coordination.marked_until.ns);
+    return (node->missed.has_cut_link || p->caught_up.ns <= since_ns) &&
            node->config.lag_interval.ns > 0;
 }
 

@@ -63,7 +63,8 @@ static bool refuse_late(struct gr_node *node, const struct gr_request *request)
 static void on_request(struct gr_node *node, const struct gr_request *asked)
 {
     bool ends = asked->op == GR_OP_COMMIT || asked->op == GR_OP_ABORT; // they release locks
-    if (!ends && !gr_transaction_has_begun(node, asked) && refuse_late(node, asked))
+    if (!ends && !asked->run.continues && !gr_transaction_has_begun(node, asked) &&
+        refuse_late(node, asked))
         return;
     struct gr_request request = *asked;
     request.r = request.r != 0 ? request.r : node->config.r;
@@ -247,6 +248,8 @@ static void (*const timer_handlers[])(struct gr_node *) = {
     [GR_TIMER_UPKEEP] = gr_upkeep_timer,
     [GR_TIMER_SURVEY] = gr_survey_timer,
     [GR_TIMER_HORIZON] = gr_horizon_look,
+    [GR_TIMER_BID] = gr_upkeep_bid_timer,
+    [GR_TIMER_GATE] = gr_replica_gate_timer,
 };
 
 static void on_timer(struct gr_node *node, struct gr_timer *timer)

@@ -61,11 +61,13 @@ struct gr_node_config {
     struct gr_span failover_timeout; // after which a silent peer is unreachable (reach.c)
     enum gr_service service;
     uint32_t calls_max;          // requests and peers' requests under way; over it: BUSY
-    bool skips_terms;            // for tests of the path that commands take without a term
+    bool skips_terms;            // for tests of the paths that requests take without a term
+    bool skips_first_read;       // for tests of the steps that follow that read (put_dot-2)
     bool groups_commands;        // solo-3; false where each command must have its own write
     bool skips_claims;           // for a host whose peers are scripted (command/claim.c)
     bool skips_checks;           // likewise (health.c)
     size_t memory_max;           // bytes that they may take; over it: BUSY
+    uint32_t change_slots;       // a power of two (replica/changes.c)
     uint32_t latch_queue_max;    // writers waiting for one key; over it: BUSY
     size_t cache_bytes_max;      // of the record cache
     size_t cache_value_max;      // a record with more value bytes is cached without its values
@@ -236,10 +238,11 @@ enum gr_effect_type {
     GR_EFFECT_SCAN,
     GR_EFFECT_REPLY,
     GR_EFFECT_ACKED,
-    GR_EFFECT_LOG,   // text, about `partition`; UINT32_MAX if it concerns no partition
-    GR_EFFECT_HOLDS, // what this node holds is `holds` now, durably: the others are to know
-    GR_EFFECT_WORD,  // likewise what it says of actors that are over: `word`
-    GR_EFFECT_NAMED, // `named`, for who looks on
+    GR_EFFECT_ORDERED, // the plain write of `ticket` has taken effect, although it has no reply yet
+    GR_EFFECT_LOG,     // text, about `partition`; UINT32_MAX if it concerns no partition
+    GR_EFFECT_HOLDS,   // what this node holds is `holds` now, durably: the others are to know
+    GR_EFFECT_WORD,    // likewise what it says of actors that are over: `word`
+    GR_EFFECT_NAMED,   // `named`, for who looks on
     GR_EFFECT_SAW, // likewise: the update of that `ticket` has read `result`; `merged` may be NULL
 };
 

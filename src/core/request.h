@@ -17,7 +17,7 @@ enum gr_op {
     GR_OP_COUNT,   // how many keys, as one holder of each partition counts them
     GR_OP_FLUSH,   // all keys of a bucket go
     GR_OP_EXPLAIN, // what each replica of a key holds; answered as soon as all have answered
-    GR_OP_COMMIT,  // ends `transaction` and writes its changes; `ordered`
+    GR_OP_COMMIT,  // ends `transaction` and writes its changes
     GR_OP_ABORT,   // ends `transaction` and discards the changes that are not written yet
     GR_OP_DUMP,    // one page of keys with their values, from `cursor` on (request/dump.c)
     GR_OP_MOVES,   // this node's log of moves, from the position `cursor` on (command/moves.c)
@@ -50,7 +50,7 @@ enum gr_verb {
     GR_VERB_PURGE,   // inside the core only: clears an expired paged key (decide-8)
     GR_VERB_RESTORE, // `restore`, with the fields of a SET or an INSERT; integer = enum gr_restored
     // These write nothing:
-    GR_VERB_MARK, // integer = a digest that changes with every write of the key; 0: no such key
+    GR_VERB_MARK, // integer = a digest that changes with every write of the key; even: no such key
     GR_VERB_LOCK, // only takes the key's lock for the request's transaction
     GR_VERB_LOAD, // likewise, and reads `scope` at quorum R for the transaction's later commands
 };
@@ -105,7 +105,6 @@ struct gr_declaration {
     const struct gr_declared_key *key; // a key may be repeated
     uint32_t count;
     uint8_t units; // its blocks, scripts and commands, which the host evaluates one after the other
-    bool is_ordered; // it has several units, which must become visible in that order
 };
 
 // The units of an attempt that have a certain outcome although its commit has none, a bit each.
@@ -125,6 +124,7 @@ struct gr_transaction_tag {
     bool continues;      // the attempt has had a result, so it may hold locks that others wait for
     bool is_strict;      // no read may be degraded: set after a restart that says `degraded`
     bool is_alone;       // it shares no lock and no commit: set after a restart that says `alone`
+    bool only_reads;     // none of its requests writes, so its locks let reads pass
     bool is_agreed;      // the commit is agreed by a majority, whatever the cluster's settings
     uint8_t unit;        // to which the request belongs, from 0
     const struct gr_declaration *declared; // or NULL; only the first request's counts
@@ -153,6 +153,13 @@ enum gr_restored {
     GR_RESTORE_UNFINISHED, // the restore of another source has left the key incomplete
 };
 
+// Orders a plain write with the others of its connection (request/run.c).
+struct gr_run_tag {
+    uint64_t number; // The writes with the same number take effect in their order. 0: it is alone.
+    uint16_t size;   // More than 1: that many writes, on different keys, take effect together.
+    bool continues;  // It is not the first of those, so it must not wait for room.
+};
+
 // All bytes are borrowed for the duration of the step that takes the request in.
 struct gr_request {
     uint64_t ticket; // the host's own word; comes back in the result
@@ -165,9 +172,9 @@ struct gr_request {
                        // r and w may be GR_QUORUM_LOCAL or GR_QUORUM_EACH
     struct gr_span timeout; // 0 = the default
     struct gr_transaction_tag transaction;
-    bool inherited;      // the quorums are those of the key's bucket (transaction-5)
-    bool ordered;        // COMMIT: one key after the other, in the order of their last change
-    bool paced;          // the transaction's commit yields to other clients (commit-7)
+    struct gr_run_tag run; // a plain SET or a PUT outside a transaction
+    bool inherited;        // the quorums are those of the key's bucket (transaction-5)
+    bool paced;            // the transaction's commit yields to other clients (commit-7)
     bool for_context;    // GET: the result needs a context, so no working copy or batch can answer
     bool describes;      // GET outside a transaction: only `value` of the result is needed (get-10)
     bool last;           // UPDATE: the source of a move; the transaction writes this key last
@@ -176,6 +183,7 @@ struct gr_request {
     bool lists_expired;  // SCAN, inside the core only (strict_flush-1)
     bool is_dumped;      // GET: it is for a backup (strict_request-5)
     bool must_agree : 1; // inside the core only: whatever the settings say later (classes-1)
+    bool is_unordered : 1; // GET, inside the core only: its own transaction may have the lock
     bool holds : 1, releases : 1; // MOVES: begins or ends a hold (moves-5)
     uint8_t freshness;            // GET outside a transaction: enum gr_freshness
 
@@ -239,6 +247,13 @@ static inline bool gr_update_is_plain(const struct gr_request *request)
 {
     return request->verb == GR_VERB_SET &&
            !(request->nx || request->xx || request->keep_ttl || request->want_old);
+}
+
+// It is a read that waits for the writes of its key, if its quorum allows that (coordinator-5).
+static inline bool gr_request_is_ordered(const struct gr_request *request)
+{
+    return request->op == GR_OP_GET && request->freshness == GR_FRESH_QUORUM &&
+           !request->is_dumped && !request->is_unordered;
 }
 
 // It asks for an idempotency token, or is an increment with one (command/tokens.c).
@@ -318,6 +333,9 @@ struct gr_result {
         *more;          // GET, POP: not NULL: the request must be repeated with this section;
                         // a GET then has its `key`
     struct gr_wall now; // the time at which expiry was looked at
+    // GET outside a transaction: the key had this state from then until some time after the request. 0: no coordinator
+    // has answered, so nothing is promised.
+    struct gr_instant changed_at;
     bool
         alone; // GET: one replica has answered, within the request's `freshness`. GR_ERR_RESTART: see the tag
     bool degraded;         // it rests on a degraded read, or was refused because of one

@@ -48,6 +48,8 @@ gr_redis_sources = files(
     'redis_caller.c',
     'redis_calls.c',
     'redis_login.c',
+    'redis_order.c',
+    'redis_prepare.c',
     'redis_permit.c',
     'redis_prefetch.c',
     'redis_refuse.c',

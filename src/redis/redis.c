@@ -1,11 +1,9 @@
 // The Redis face: one connection's commands, from bytes to bytes.
 //
 // A client may send many commands before it reads the first reply, and expects replies in order, as
-// if each command had waited for the one before. Here they run side by side, like parcels on a
-// belt: each is put on the belt in order, is worked on where it stands, and leaves at the end in
-// order. A command that touches a key which one on the belt writes waits before the belt (it is
-// "parked"), and with it all that come after; so does a command that must see everything before it
-// done (a barrier), and any command while the belt or the output is full.
+// if each command had waited for the one before. Here they run side by side where redis_order.c
+// allows that. They join a queue in order, and leave it in order. The next command is "parked" while it must wait for
+// an earlier one, or while the queue or the output is full. A barrier waits for the replies of all earlier commands.
 //
 //        input --parse--> [parked] --may_start--> queue: [done][      ][done][   ]
 //                                                          |--> output, in order
@@ -24,7 +22,6 @@
 //       output_max; no answer is kept that would take output + held over twice that, except what a
 //       command has removed from the store, of which at most TAKING_MAX are under way.
 //   redis-7  While a transaction runs, commands come from there and not from the input.
-//   redis-8  With `write_order = connection`, a write starts only when no other write is under way.
 //
 // Owns: input, output, commands. Bounds: GR_REDIS_WINDOW commands, GR_REDIS_CALLS_MAX calls of
 // each, the parser's limits, redis-6.
@@ -38,160 +35,9 @@ enum {
     COMMAND_BYTES_MAX = 32 << 20,
     OUTPUT_BYTES_MAX = 64 << 20,
     TAKING_MAX = 8,
-    LARGE_KEYS = 1000, // a command of more runs alone, so that their bookkeeping is there only once
     REPLY_SLACK = TAKING_MAX * GR_VALUE_BYTES_MAX + (64 << 20), // replies of no kept answer
     BUFFER_IDLE_BYTES = 256 << 10, // larger buffers are given back when empty
 };
-
-// ---- prepare -------------------------------------------------------------------------------
-
-static void fail_unknown(struct gr_redis_command *cmd)
-{
-    char args[200];
-    size_t size = 0;
-    for (uint32_t i = 1; i < cmd->arg_count && size < 128; i++) {
-        int more = snprintf(args + size, sizeof args - size, "'%.*s' ",
-            (int)GR_MIN(cmd->arg[i].size, 128 - size), (const char *)cmd->arg[i].data);
-        size = GR_MIN(size + (size_t)more, sizeof args - 1);
-    }
-    args[size] = 0;
-    gr_redis_fail(cmd, "ERR unknown command '%.*s', with args beginning with: %s",
-        (int)GR_MIN(cmd->arg[0].size, 128), (const char *)cmd->arg[0].data, args);
-}
-
-// "gr.cluster" becomes "GR.CLUSTER", "config|set" "CONFIG SET".
-static void to_upper(char *text)
-{
-    for (; *text != 0; text++) {
-        if (*text >= 'a' && *text <= 'z')
-            *text = (char)(*text - 'a' + 'A');
-        else if (*text == '|')
-            *text = ' ';
-    }
-}
-
-// False if Redis has no such command either. `name` as in the table.
-static bool fail_refused(struct gr_redis_command *cmd, char *name)
-{
-    const char *reason = gr_redis_refusal(gr_bytes_text(name));
-    if (reason == NULL)
-        return false;
-    to_upper(name);
-    gr_redis_fail(cmd, "ERR %s is not supported: %s", name, reason);
-    return true;
-}
-
-// The line of a subcommand, or of HELP; NULL: failed.
-static const struct gr_redis_spec *look_up_sub(
-    struct gr_redis_command *cmd, const struct gr_redis_spec *container)
-{
-    static const struct gr_redis_spec help = {
-        "help", 2, GR_REDIS_LOADING, .run = gr_redis_run_help};
-    struct gr_bytes word = cmd->arg[1];
-    const struct gr_redis_spec *spec = gr_redis_find_sub(container, word);
-    if (spec != NULL)
-        return spec;
-    if (gr_redis_is(word, "help"))
-        return &help;
-    char name[48];
-    int size = (int)GR_MIN(word.size, 128);
-    const char *text = size == 0 ? "" : (const char *)word.data;
-    snprintf(name, sizeof name, "%s|%.*s", container->name, size, text);
-    if (!fail_refused(cmd, name)) {
-        snprintf(name, sizeof name, "%s", container->name);
-        to_upper(name);
-        gr_redis_fail(cmd, "ERR unknown subcommand '%.*s'. Try %s HELP.", size, text, name);
-    }
-    return NULL;
-}
-
-// Finds the line of the table for the words, or fails.
-static void look_up(struct gr_redis *session, struct gr_redis_command *cmd)
-{
-    if (session->found == NULL || !gr_redis_is(cmd->arg[0], session->found->name))
-        session->found = gr_redis_find(cmd->arg[0]);
-    cmd->spec = cmd->top = session->found;
-    if (cmd->spec == NULL) {
-        char name[32];
-        struct gr_bytes word = cmd->arg[0];
-        snprintf(name, sizeof name, "%.*s", (int)GR_MIN(word.size, sizeof name),
-            word.size == 0 ? "" : (const char *)word.data);
-        if (!fail_refused(cmd, name))
-            fail_unknown(cmd);
-        return;
-    }
-    if (cmd->spec->sub_count > 0 && !session->cluster && strcmp(cmd->spec->name, "cluster") == 0) {
-        gr_redis_fail(cmd, "ERR CLUSTER is not supported: %s", gr_redis_cluster_refusal);
-        cmd->spec = cmd->top = NULL;
-        return;
-    }
-    if (cmd->spec->sub_count > 0 && cmd->arg_count > 1) {
-        cmd->spec = look_up_sub(cmd, cmd->spec);
-        if (cmd->spec == NULL)
-            return;
-    }
-    if (!gr_redis_arity_fits(cmd->spec, cmd->arg_count))
-        gr_redis_fail_arity(cmd);
-}
-
-static void prepare(struct gr_redis *session, struct gr_redis_command *cmd)
-{
-    cmd->error = gr_bytes(NULL, 0);
-    cmd->err = GR_OK;
-    cmd->failed = cmd->barrier = cmd->writes = cmd->takes = cmd->has_batches = false;
-    cmd->ask = (struct gr_request){0};
-    cmd->key = NULL;
-    cmd->value = NULL;
-    cmd->span = NULL;
-    cmd->key_count = cmd->total = 0;
-    cmd->sum = 0;
-    cmd->answer = NULL;
-    cmd->denied = false;
-    cmd->database = session->database;
-    look_up(session, cmd);
-    bool known = !cmd->failed && (session->user->unlimited || gr_redis_permit(session, cmd));
-    if (known && gr_pubsub_is_subscriber(session))
-        known = gr_pubsub_admits(session, cmd);
-    if (known && (!(cmd->spec->flags & GR_REDIS_CONDITION) || gr_redis_condition(session, cmd)) &&
-        cmd->spec->prepare != NULL)
-        cmd->spec->prepare(session, cmd);
-    if (session->batch.open && known && !cmd->denied && !(cmd->spec->flags & GR_REDIS_BATCH))
-        gr_redis_batch_queue(cmd);
-    if (cmd->failed) {
-        cmd->total = cmd->key_count = 0;
-        return;
-    }
-    cmd->barrier =
-        (cmd->spec->flags & GR_REDIS_BARRIER) || cmd->key_count > LARGE_KEYS || cmd->has_batches;
-    cmd->writes = cmd->spec->flags & GR_REDIS_WRITE;
-    cmd->takes = cmd->takes || (cmd->spec->flags & GR_REDIS_TAKES);
-}
-
-// Makes the command independent of the input.
-static void keep_words(struct gr_redis *session, struct gr_redis_command *cmd)
-{
-    if (cmd->kept)
-        return;
-    gr_redis_keep_words(cmd);
-    if (cmd->arg_count > 0)
-        prepare(session, cmd);
-}
-
-struct gr_redis_command *gr_redis_command_of(
-    struct gr_redis *session, const struct gr_bytes *word, uint32_t count, bool borrows)
-{
-    struct gr_redis_command *cmd = gr_redis_command_new(session);
-    cmd->inner = true;
-    cmd->arg_count = count;
-    cmd->arg = gr_arena_array(&cmd->arena, struct gr_bytes, count);
-    for (uint32_t i = 0; i < count; i++)
-        cmd->arg[i] = word[i];
-    cmd->kept = borrows;
-    gr_redis_keep_words(cmd);
-    if (count > 0)
-        prepare(session, cmd);
-    return cmd;
-}
 
 // ---- starting ------------------------------------------------------------------------------
 
@@ -209,7 +55,8 @@ static bool in_conflict(const struct gr_redis *session, const struct gr_redis_co
 
 static bool begins_transaction(const struct gr_redis_command *cmd)
 {
-    return !cmd->inner && ((cmd->spec->flags & GR_REDIS_ATOMIC) || cmd->has_batches);
+    return !cmd->inner &&
+           ((cmd->spec->flags & GR_REDIS_ATOMIC) || cmd->has_batches || cmd->is_atomic);
 }
 
 static bool may_start(struct gr_redis *session, struct gr_redis_command *cmd)
@@ -224,9 +71,7 @@ static bool may_start(struct gr_redis *session, struct gr_redis_command *cmd)
     if (gr_redis_sink(session)->size + session->held + expected >= session->output_max &&
         (!cmd->inner || session->queue.count > 0)) // redis_transaction-4
         return false;
-    if (cmd->writes && session->writing > 0 && !cmd->inner &&
-        session->host.agreed(session->host.host, GR_AGREED_WRITE_ORDER) ==
-            GR_WRITE_ORDER_CONNECTION) // redis-8
+    if (!cmd->inner && !gr_redis_order_admits(session, cmd))
         return false;
     if (cmd->takes && session->taking >= TAKING_MAX)
         return false;
@@ -238,7 +83,7 @@ static bool may_start(struct gr_redis *session, struct gr_redis_command *cmd)
     if (!gr_redis_budget_is_tight(session))
         return true;
     if (cmd->total > 1)
-        keep_words(session, cmd); // its later reads may have to wait
+        gr_redis_prepare_kept(session, cmd); // its later reads may have to wait
     return gr_redis_budget_admits(session, cmd);
 }
 
@@ -272,7 +117,7 @@ static void begin_sample(struct gr_redis *session, struct gr_redis_command *cmd)
     const struct gr_redis_spec *spec = cmd->spec;
     bool is_queued = session->batch.open && !(spec->flags & GR_REDIS_BATCH);
     bool is_transaction = cmd->inner && !cmd->called && !session->transaction.block;
-    if (cmd->top == NULL || is_queued || is_transaction)
+    if (cmd->top == NULL || is_queued || is_transaction || cmd->turn.is_counted)
         return;
     cmd->sample = (struct gr_redis_sample){
         .spec = spec, .top = cmd->top, .began = session->host.shared->now, .words = cmd->arg_count};
@@ -287,7 +132,7 @@ static void begin_sample(struct gr_redis *session, struct gr_redis_command *cmd)
 
 static void start(struct gr_redis *session, struct gr_redis_command *cmd)
 {
-    if (!cmd->inner) {
+    if (!cmd->inner && !cmd->turn.is_repeat) {
         cmd->mute = session->replies_off || session->skip_next;
         session->skip_next = false;
     }
@@ -301,6 +146,8 @@ static void start(struct gr_redis *session, struct gr_redis_command *cmd)
         !session->host.ready(session->host.host)) {
         gr_redis_fail_code(cmd, GR_ERR_LOADING);
     }
+    if (!cmd->inner)
+        gr_redis_order_start(session, cmd);
     if (cmd->failed) {
         cmd->total = cmd->key_count = 0;
         cmd->takes = false;
@@ -322,7 +169,6 @@ static void start(struct gr_redis *session, struct gr_redis_command *cmd)
         return;
     }
     session->reading += !cmd->writes || cmd->takes;
-    session->writing += cmd->writes;
     cmd->call = gr_arena_array(&cmd->arena, struct gr_redis_call, cmd->total);
     cmd->hold = gr_arena_array(&cmd->arena, struct gr_redis_hold, cmd->key_count);
     for (uint32_t i = 0; i < cmd->key_count; i++) {
@@ -346,7 +192,7 @@ static struct gr_bytes unread(const struct gr_redis *session)
 
 bool gr_redis_has_more(const struct gr_redis *session)
 {
-    return unread(session).size > session->starting;
+    return unread(session).size > session->starting || session->order.repeats.count > 0;
 }
 
 // Forgets the command that was read last.
@@ -439,9 +285,9 @@ static struct gr_redis_command *read_command(struct gr_redis *session)
         session->commands += !session->caller.active;
         session->burst++;
         if (cmd->arg_count > GR_REDIS_CALLS_MAX || session->parser.at > GR_BATCH_BYTES)
-            keep_words(session, cmd); // it may have more calls than are made at once
+            gr_redis_prepare_kept(session, cmd); // it may have more calls than are made at once
         else
-            prepare(session, cmd);
+            gr_redis_prepare(session, cmd);
         return cmd;
     }
 }
@@ -449,6 +295,13 @@ static struct gr_redis_command *read_command(struct gr_redis *session)
 bool gr_redis_in_transaction(const struct gr_redis *session)
 {
     return session->transaction.state != GR_REDIS_IDLE;
+}
+
+// Some command comes before the input.
+static bool has_backlog(const struct gr_redis *session)
+{
+    return session->parked != NULL || gr_redis_in_transaction(session) ||
+           session->order.repeats.count > 0;
 }
 
 // Starts all that may start. Nothing in here is entered twice: a result that arrives within a
@@ -468,26 +321,31 @@ void gr_redis_pump(struct gr_redis *session)
                 break;
             continue;
         }
+        if (fresh && session->order.repeats.count > 0) {
+            session->parked =
+                GR_CONTAINER(gr_list_take(&session->order.repeats), struct gr_redis_command, link);
+            continue;
+        }
         if (fresh) {
             cmd = read_command(session);
             if (cmd == NULL)
                 break;
-            bool stalls = cmd->barrier || (gr_redis_is_combinable_write(cmd) &&
-                                              (session->may_combine || in_conflict(session, cmd)));
+            bool stalls = cmd->barrier || gr_redis_is_combinable_write(cmd);
             if (stalls && !gr_redis_is_slowed(session, cmd) && gr_redis_combine(session, cmd))
                 continue;
         }
         bool starts = may_start(session, cmd);
         if (starts) {
             if (!fresh && !cmd->called && cmd->arg_count > 0 && cmd->denial.why == GR_DENIED_NOT)
-                prepare(session, cmd); // again: time has passed, and times are counted from now
+                gr_redis_prepare(
+                    session, cmd); // again: time has passed, and times are counted from now
             session->parked = NULL;
             session->ending = cmd->ends;
             session->starting = fresh ? session->parser.at : 0;
             start(session, cmd);
             session->starting = 0;
         } else if (fresh) {
-            keep_words(session, cmd);
+            gr_redis_prepare_kept(session, cmd);
             session->parked = cmd;
         }
         if (fresh)
@@ -503,8 +361,7 @@ void gr_redis_input(struct gr_redis *session, struct gr_bytes bytes)
     if (session->ending || session->input_ended || bytes.size == 0)
         return;
     session->active = session->host.wall(session->host.host);
-    if (session->queue.count == 0 && session->parked == NULL && session->input.size == 0 &&
-        !gr_redis_in_transaction(session)) {
+    if (session->queue.count == 0 && session->input.size == 0 && !has_backlog(session)) {
         session->burst = 0;
         session->open = false;
         if (session->moved != NULL && !session->batch.open)
@@ -556,8 +413,7 @@ bool gr_redis_wants_input(const struct gr_redis *session)
 {
     if (session->ending || session->input_ended || session->login.hashing != NULL)
         return false;
-    return (session->parked == NULL && !gr_redis_in_transaction(session)) ||
-           unread(session).size < GR_REDIS_INPUT_SLACK;
+    return !has_backlog(session) || unread(session).size < GR_REDIS_INPUT_SLACK;
 }
 
 bool gr_redis_awaits_reader(const struct gr_redis *session)
@@ -568,8 +424,7 @@ bool gr_redis_awaits_reader(const struct gr_redis *session)
 
 bool gr_redis_awaits_input(const struct gr_redis *session)
 {
-    return unread(session).size > 0 && session->parked == NULL &&
-           !gr_redis_in_transaction(session) && gr_redis_wants_input(session);
+    return unread(session).size > 0 && !has_backlog(session) && gr_redis_wants_input(session);
 }
 
 bool gr_redis_closing(const struct gr_redis *session)
@@ -578,8 +433,7 @@ bool gr_redis_closing(const struct gr_redis *session)
         return true;
     if (session->queue.count > 0)
         return false;
-    return session->ending ||
-           (session->input_ended && session->parked == NULL && !gr_redis_in_transaction(session));
+    return session->ending || (session->input_ended && !has_backlog(session));
 }
 
 // ---- the session ---------------------------------------------------------------------------
@@ -619,7 +473,8 @@ void gr_redis_free(struct gr_redis *session)
 {
     gr_hook_memory(session->moved, 0);
     struct gr_list_node *link;
-    while ((link = gr_list_take(&session->queue)) != NULL)
+    while ((link = gr_list_take(&session->queue)) != NULL ||
+           (link = gr_list_take(&session->order.repeats)) != NULL)
         gr_redis_command_destroy(GR_CONTAINER(link, struct gr_redis_command, link));
     if (session->parked != NULL)
         gr_redis_command_destroy(session->parked);

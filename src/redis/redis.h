@@ -111,6 +111,7 @@ enum { GR_REDIS_SIZE_HINTS = 64 };
 struct gr_redis_shared {
     struct gr_redis_budget budget;
     uint64_t transactions; // attempts that have begun
+    uint64_t runs;         // of plain writes, likewise
     int64_t time_us;       // redis_time-1
     // Set by the host.
     const struct gr_scheduler *scheduler; // NULL: the host has none
@@ -313,6 +314,8 @@ void gr_redis_lose(struct gr_redis *session);
 void gr_redis_result(struct gr_redis *session, const struct gr_result *result);
 // More replicas have acknowledged a put or update that was already answered (or will be): `acks`
 // so far, the coordinator included; `durable` of them are synced.
+// GR_EFFECT_ORDERED. Returns true if further commands may have started.
+bool gr_redis_ordered(struct gr_redis *session, uint64_t ticket);
 void gr_redis_acked(struct gr_redis *session, uint64_t ticket, uint8_t acks, uint8_t durable);
 void gr_redis_timer(struct gr_redis *session);
 // The replies to kill_on_peers.

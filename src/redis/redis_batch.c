@@ -49,7 +49,7 @@ void gr_redis_batch_failed(struct gr_redis *session, const struct gr_redis_comma
     if (spec != NULL && spec->run == gr_redis_run_exec && batch->open)
         gr_redis_batch_end(session);
     else if (spec != NULL && spec->take == gr_redis_take_watch)
-        batch->wrong |= cmd->denied || (!batch->open && cmd->arg_count > 1);
+        batch->wrong |= cmd->denied || batch->open == (cmd->arg_count == 1);
     else
         batch->wrong |= batch->open && (spec == NULL || spec->run != gr_redis_run_multi);
 }
@@ -89,6 +89,7 @@ static void queue(struct gr_redis *session, struct gr_redis_command *cmd)
     struct gr_redis_batch *batch = &session->batch;
     if (!has_room(session, cmd))
         return;
+    gr_redis_transaction_note_queued(session, cmd->state);
     gr_redis_keep_command(&batch->arena, &batch->commands, cmd, false);
     struct gr_resp resp = gr_redis_reply(session, cmd);
     gr_resp_simple(&resp, "QUEUED");
@@ -98,6 +99,7 @@ static void queue(struct gr_redis *session, struct gr_redis_command *cmd)
 void gr_redis_batch_queue(struct gr_redis_command *cmd)
 {
     static const struct gr_redis_spec queues = {"multi", -1, GR_REDIS_LOADING, .run = queue};
+    cmd->state = (void *)cmd->spec;
     cmd->spec = &queues;
     cmd->failed = cmd->takes = false;
     cmd->total = cmd->key_count = 0;
@@ -153,6 +155,11 @@ GR_REDIS_RUN(exec)
         gr_redis_fail(cmd, "ERR EXEC without MULTI");
     else if (batch->wrong)
         gr_redis_fail(cmd, "EXECABORT Transaction discarded because of previous errors.");
+    else if (batch->is_split) // redis_transaction-3
+        gr_redis_fail(cmd,
+            "EXECABORT Transaction discarded because '%s' cannot run between its data commands; "
+            "send it before MULTI or after EXEC",
+            batch->separator->name);
     if (cmd->failed || (watches_ordinary_key(session) && !gr_redis_condition(session, cmd)))
         return;
     tx->key = gr_arena_array(&tx->arena, struct gr_key, batch->watched.count);

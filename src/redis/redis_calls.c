@@ -7,7 +7,8 @@
 // Source: redis.io/docs (pipelining, WAIT); invariants I1-redis-6.
 //
 //   redis_calls-1  At most GR_REDIS_CALLS_MAX calls of a command are under way; after the first
-//       error no further one is made, and the reply is written when those under way have ended.
+//       error no further one is made, and the reply is written when those under way have ended. The
+//       writes of an MSET that is a run are all made at once.
 //   redis_calls-2  Results may arrive within submit: they mark their command, and the loop that
 //       submitted goes on.
 //   redis_calls-3  Client libraries repeat a command by themselves after certain first words of an
@@ -270,12 +271,13 @@ static void send_done(struct gr_redis *session)
         struct gr_redis_command *cmd = gr_redis_first(session);
         if (cmd == NULL || !cmd->done)
             return;
+        bool is_silent = cmd->mute || cmd->turn.is_void;
         if (cmd->reply.size > 0) {
             session->held -= cmd->reply.size;
-            if (!cmd->mute)
+            if (!is_silent)
                 gr_write_bytes(gr_redis_sink(session), gr_writer_bytes(&cmd->reply));
         }
-        if (cmd->refused && !cmd->mute)
+        if (cmd->refused && !is_silent)
             gr_redis_send_error(session, cmd->prefix, cmd->error);
         if (cmd->called)
             gr_redis_script_answered(session, cmd);
@@ -301,17 +303,22 @@ void gr_redis_finish(struct gr_redis *session, struct gr_redis_command *cmd)
         session->reading--;
         session->guess -= (session->guess - GR_MIN(session->guess, cmd->answer_bytes)) / 8;
     }
-    session->writing -= cmd->total > 0 && cmd->writes;
     if (cmd->takes)
         session->taking--;
     drop_holds(session, cmd);
     session->held += cmd->reply.size;
     cmd->done = true;
+    if (cmd == session->order.unsettled)
+        gr_redis_order_settle(session);
     send_done(session);
 }
 
 void gr_redis_finish_with_error(struct gr_redis *session, struct gr_redis_command *cmd)
 {
+    if (cmd->turn.is_void) {
+        gr_redis_finish(session, cmd);
+        return;
+    }
     cmd->refused = true;
     if (session->caller.failure.err == GR_OK)
         session->caller.failure.err = cmd->err;
@@ -333,6 +340,9 @@ static inline void send_request(
         gr_redis_transaction_tag(session, request);
     if (session->host.shared->buckets.by_id.count > 0 || session->caller.active)
         gr_redis_apply_props(session, request);
+    request->run = cmd->turn.run;
+    request->run.continues = cmd->turn.run.size > 1 && cmd->turn.requests > 0;
+    cmd->turn.requests++;
     gr_map_insert(&session->calls, &call->link, request->ticket);
     cmd->pending++;
     if (request->op == GR_OP_GET) {
@@ -427,6 +437,8 @@ void gr_redis_go_on(struct gr_redis *session, struct gr_redis_command *cmd)
     for (;;) {
         while (cmd->again != NULL && !(gr_redis_is_slowed(session, cmd) && stall(session, cmd)))
             continue_call(session, &cmd->call[0]);
+        while (cmd->turn.run.size > 1 && cmd->next < cmd->total) // run-5
+            submit(session, cmd);
         while (!cmd->failed && cmd->next < cmd->total && cmd->pending < GR_REDIS_CALLS_MAX &&
                !(must_wait(session, cmd) && stall(session, cmd)))
             submit(session, cmd);
@@ -490,6 +502,8 @@ static void count_done(struct gr_redis_command *cmd)
     else if (cmd->wrote && !cmd->unsure) // the error of a later step may say "nothing was done"
         snprintf(done, sizeof done, "the command was partly applied");
     struct gr_bytes error = cmd->error;
+    if (cmd->inner && cmd->session->transaction.failure.err != GR_OK)
+        return; // The transaction's outcome says what was written.
     if (!cmd->wrote) {
         if (done[0] != 0)
             gr_redis_fail_as(
@@ -527,7 +541,7 @@ static void take_result(
     struct gr_redis *session, struct gr_redis_call *call, const struct gr_result *result)
 {
     struct gr_redis_command *cmd = call->cmd;
-    if (result->op == GR_OP_GET && !call->continues)
+    if (result->op == GR_OP_GET && !call->continues && !cmd->turn.is_void && !cmd->turn.is_counted)
         count_read(session, cmd, result);
     bool wrote = result->op == GR_OP_PUT || result->written;
     call->wrote = wrote && (!cmd->inner || result->acks > 0); // not just a working copy
@@ -559,6 +573,8 @@ void gr_redis_result(struct gr_redis *session, const struct gr_result *result)
         if (session->reads >= session->proven)
             gr_redis_budget_prove(session);
     }
+    if (!cmd->inner)
+        gr_redis_order_on_result(session, call, result);
     bool unsure = result->outcome == GR_INDETERMINATE && !cmd->unsure;
     cmd->unsure |= unsure;
     cmd->wrote |= unsure;
@@ -578,6 +594,15 @@ void gr_redis_result(struct gr_redis *session, const struct gr_result *result)
         continue_call(session, call);
     gr_redis_go_on(session, cmd);
     gr_redis_pump(session);
+}
+
+bool gr_redis_ordered(struct gr_redis *session, uint64_t ticket)
+{
+    struct gr_redis_call *call = find_call(session, (uint32_t)ticket);
+    if (call == NULL || !gr_redis_order_on_effect(session, call) || session->parked == NULL)
+        return false;
+    gr_redis_pump(session);
+    return true;
 }
 
 void gr_redis_acked(struct gr_redis *session, uint64_t ticket, uint8_t acks, uint8_t durable)

@@ -10,15 +10,12 @@
 //       units. Any temporary error and any limit on a whole transaction has that consequence.
 //       After a partial commit, the rejected units at the end are read again too.
 //   redis_combine-3  No unit begins after EVALUATION_MS, or after OUTPUT_BYTES of replies and messages.
-//   redis_combine-4  Nothing is combined under WATCH, or with `write_order = connection`.
-//   redis_combine-5  Ordered units keep their locks while the earlier ones commit (redis_gather-4). The number
-//       of commits in one transaction adapts, so that together they take about COMMITS_MS.
+//   redis_combine-4  Nothing is combined under WATCH.
 //
 // Owns: session->transaction.combined.
 #include "redis/pubsub/channels.h"
 
-enum { EVALUATION_MS = 50, OUTPUT_BYTES = 1 << 20, PROBED_UNITS = 6 };
-enum { COMMITS_MS = 50, PAUSE_COMMANDS = 64 };
+enum { EVALUATION_MS = 50, OUTPUT_BYTES = 1 << 20, PROBED_UNITS = 8, PAUSE_COMMANDS = 64 };
 
 // ---- beginning ---------------------------------------------------------------------------------
 
@@ -30,14 +27,12 @@ static bool is_allowed(const struct gr_redis *session)
            batch->watched.count == 0 && !gr_redis_is_stranger(session) && !session->replies_off &&
            !session->skip_next && session->unselected[0] == 0 &&
            !gr_pubsub_is_subscriber(session) && !host->shared->budget.pressed &&
-           host->ready(host->host) &&
-           host->agreed(host->host, GR_AGREED_WRITE_ORDER) != GR_WRITE_ORDER_CONNECTION;
+           host->ready(host->host);
 }
 
 static void resume(struct gr_redis *session, struct gr_redis_command *cmd)
 {
-    (void)cmd;
-    session->may_combine = true;
+    (void)session, (void)cmd;
 }
 
 // The commands in flight may change the session, so the units are gathered again behind them.
@@ -72,7 +67,6 @@ static bool begin(struct gr_redis *session)
 
 bool gr_redis_combine(struct gr_redis *session, struct gr_redis_command *cmd)
 {
-    session->may_combine = false;
     if (gr_redis_peek(session).size == session->parser.at || !is_allowed(session) ||
         !begin(session))
         return false;
@@ -115,11 +109,8 @@ bool gr_redis_combine_advance(struct gr_redis *session)
     if (tx->tag.unit == 0)
         all->closes = gr_instant_after(now, gr_span_ms(EVALUATION_MS));
     if (tx->failure.err != GR_OK || tx->tag.unit + 1 == all->count ||
-        gr_instant_reached(now, all->closes) ||
-        tx->reply.size + tx->published.size >= OUTPUT_BYTES) {
-        all->evaluated = session->host.now(session->host.host);
+        gr_instant_reached(now, all->closes) || tx->reply.size + tx->published.size >= OUTPUT_BYTES)
         return false;
-    }
     gr_redis_combine_enter(session, tx->tag.unit + 1);
     return true;
 }
@@ -192,15 +183,6 @@ static void send_replies(struct gr_redis *session, uint8_t units)
         gr_pubsub_commit(session);
 }
 
-// redis_combine-5.
-static void adapt_commits(struct gr_redis *session, uint8_t done)
-{
-    const struct gr_redis_combined *all = session->transaction.combined;
-    int64_t taken_ns = session->host.now(session->host.host).ns - all->evaluated.ns;
-    int64_t fit = GR_MIN(all->commits, done) * gr_span_ms(COMMITS_MS).ns / GR_MAX(taken_ns, 1);
-    session->commits_max = (uint8_t)GR_MAX(GR_MIN(fit, GR_GROUP_UNITS_MAX), 2);
-}
-
 void gr_redis_combine_conclude(struct gr_redis *session)
 {
     const struct gr_redis_transaction *tx = &session->transaction;
@@ -219,9 +201,6 @@ void gr_redis_combine_conclude(struct gr_redis *session)
         last--;
     send_replies(session, last + 1);
     gr_redis_consume(session, all->unit[last]->input_end);
-    if (tx->declared.is_ordered)
-        adapt_commits(session, last + 1);
-    session->may_combine = true;
     if (session->units_max != 0)
         session->units_max =
             GR_MIN(session->units_max + 1 + session->units_max / 8, GR_GROUP_UNITS_MAX);

@@ -2,14 +2,11 @@
 //
 //   redis_gather-1  Only scripts and Redis commands on a few keys qualify, and PUBLISH in a block. None of
 //       them changes the state of the connection, and none would be refused or redirected.
-//   redis_gather-2  A unit stalls if it would have to wait for the commit of an earlier one: a block, a
-//       script, or a command that writes the key of the unit before. Gathering ends with the last such unit, or
-//       after GAP_MAX others in a row. Those are cheaper without a lock.
-//   redis_gather-3  A plain SET is no unit, because it must not fail with the key's coordinator. Neither
-//       is an increment under `w local`.
-//   redis_gather-4  Units that include a block or script become visible in their order, unless write_order is
-//       `overlap`. Each key has one write, so only consecutive units on that key alone can share it.
-//       Gathering ends before any other reuse of a key.
+//   redis_gather-2  Alone, a unit that writes would make the next one wait for its commit. Gathering ends with the last
+//       such unit, or after GAP_MAX reads in a row. Those are cheaper without a lock.
+//   redis_gather-3  A plain write is no unit, because it must not fail with the key's coordinator.
+//   redis_gather-4  Fewer than WRITES_MIN commands that write are cheaper one after the other, unless two in a row have
+//       the same key, or a block or script is among the units.
 //   redis_gather-5  An SPOP loads its key again for each window, and holds the lock meanwhile. Fewer than DRAWS_MIN units
 //       with one are cheaper without a lock.
 //
@@ -24,7 +21,7 @@ enum {
     INPUT_BYTES_MAX = 256 << 10,
     GAP_MAX = 4,
     DRAWS_MIN = 4,
-    FIRST_COMMITS = 4
+    WRITES_MIN = 4
 };
 
 static bool is_script(const struct gr_redis_command *cmd)
@@ -39,7 +36,7 @@ static bool qualifies(const struct gr_redis_command *cmd, bool is_queued)
         return false;
     if (is_script(cmd) || (is_queued && cmd->spec->run == gr_redis_run_publish))
         return true;
-    return cmd->key_count > 0 && !cmd->barrier &&
+    return cmd->key_count > 0 && (!cmd->barrier || cmd->is_atomic) &&
            (cmd->spec->flags & (GR_REDIS_READ | GR_REDIS_WRITE)) &&
            strncmp(cmd->spec->name, "gr.", 3) != 0;
 }
@@ -69,7 +66,7 @@ static void declare_keys(struct gr_redis_transaction *tx, const struct gr_redis_
 void gr_redis_declare(struct gr_redis *session, const struct gr_redis_command *cmd)
 {
     struct gr_redis_transaction *tx = &session->transaction;
-    if (tx->ordered || tx->key_count > 0 || session->caller.active)
+    if (tx->key_count > 0 || (tx->tag.only_reads && cmd->key_count == 1) || session->caller.active)
         return;
     bool fits =
         tx->block ? tx->left <= BLOCK_COMMANDS_MAX && session->batch.arena.bytes <= INPUT_BYTES_MAX
@@ -147,10 +144,7 @@ static bool read_block(struct reader *reader, struct gr_redis_unit *unit)
 static struct gr_redis_unit *read_unit(struct reader *reader)
 {
     const struct gr_redis_host *host = &reader->session->host;
-    if (!read_command(reader) ||
-        (reader->cmd->writes && !gr_redis_is_combinable_write(reader->cmd)) ||
-        (reader->cmd->ask.verb == GR_VERB_ADD &&
-            host->agreed(host->host, GR_AGREED_W) == GR_QUORUM_LOCAL)) // redis_gather-3
+    if (!read_command(reader) || reader->cmd->turn.kind == GR_REDIS_PLAIN_WRITE) // redis_gather-3
         return NULL;
     struct gr_redis_unit *unit =
         gr_arena_new(&reader->session->transaction.arena, struct gr_redis_unit);
@@ -168,45 +162,12 @@ static struct gr_redis_unit *read_unit(struct reader *reader)
     return unit;
 }
 
-// redis_gather-2. `cmd` is the last command of its unit.
-static bool stalls(const struct gr_declaration *declared, const struct gr_redis_command *cmd)
+// redis_gather-4. `cmd` is the last command of its unit.
+static bool needs_group(const struct gr_declaration *declared, const struct gr_redis_command *cmd)
 {
     uint32_t earlier = declared->count - cmd->key_count;
-    return cmd->barrier ||
-           (cmd->writes && earlier > 0 && declared->key[earlier - 1].key.hash == cmd->key[0].hash);
-}
-
-// redis_gather-4. The units so far.
-struct order {
-    uint32_t begin, end; // of the latest one's declared keys
-    uint8_t commits;
-    bool is_needed, reuses_key;
-};
-
-static bool declares_key(const struct gr_declaration *declared, uint32_t end, uint64_t hash)
-{
-    for (uint32_t i = 0; i < end; i++)
-        if (declared->key[i].key.hash == hash)
-            return true;
-    return false;
-}
-
-// Adds the unit that has just been read, and ends with `cmd`. False: it would break the order.
-static bool keeps_order(
-    const struct gr_redis *session, struct order *order, const struct gr_redis_command *cmd)
-{
-    const struct gr_declaration *declared = &session->transaction.declared;
-    bool shares_write = order->begin < order->end && order->end < declared->count;
-    for (uint32_t i = order->begin; i < declared->count && shares_write; i++)
-        shares_write = declared->key[i].key.hash == declared->key[order->begin].key.hash;
-    for (uint32_t i = order->end; i < declared->count && !shares_write; i++)
-        order->reuses_key |= declares_key(declared, order->end, declared->key[i].key.hash);
-    order->begin = order->end;
-    order->end = declared->count;
-    order->commits += !shares_write;
-    order->is_needed |= cmd->barrier;
-    uint8_t most = session->commits_max != 0 ? session->commits_max : FIRST_COMMITS;
-    return !order->is_needed || (!order->reuses_key && order->commits <= most);
+    return cmd->barrier || cmd->key_count > 1 ||
+           (earlier > 0 && declared->key[earlier - 1].key.hash == cmd->key[0].hash);
 }
 
 bool gr_redis_gather_units(struct gr_redis *session, uint8_t units_max)
@@ -217,22 +178,17 @@ bool gr_redis_gather_units(struct gr_redis *session, uint8_t units_max)
     struct reader reader = {.session = session, .input = gr_redis_peek(session)};
     reader.input.size = GR_MIN(reader.input.size, (size_t)INPUT_BYTES_MAX);
     gr_resp_parser_init(&reader.parser, session->parser.command_max, session->parser.bulk_max);
-    uint32_t keys = 0;
-    bool draws = false;
-    struct order order = {0};
-    bool overlaps =
-        session->host.agreed(session->host.host, GR_AGREED_WRITE_ORDER) == GR_WRITE_ORDER_OVERLAP;
+    uint32_t keys = 0, writes = 0;
+    bool draws = false, is_needed = false;
     for (uint8_t count = 0;
         count < units_max && count <= all->count + GAP_MAX && keys < KEYS_MAX;) {
-        if ((all->unit[count++] = read_unit(&reader)) == NULL ||
-            !(overlaps || keeps_order(session, &order, reader.cmd)))
+        if ((all->unit[count++] = read_unit(&reader)) == NULL)
             break;
         draws |= reader.cmd->spec->take == gr_redis_take_spop;
-        if (!stalls(&tx->declared, reader.cmd))
+        if (!reader.cmd->barrier && !reader.cmd->writes) // redis_gather-2
             continue;
+        is_needed |= needs_group(&tx->declared, reader.cmd) || ++writes == WRITES_MIN;
         all->count = count;
-        all->commits = order.commits;
-        tx->declared.is_ordered = order.is_needed;
         keys = tx->declared.count;
     }
     if (reader.cmd != NULL)
@@ -240,5 +196,5 @@ bool gr_redis_gather_units(struct gr_redis *session, uint8_t units_max)
     gr_resp_parser_deinit(&reader.parser);
     tx->declared.count = keys;
     tx->declared.units = all->count;
-    return all->count >= (draws ? DRAWS_MIN : 2); // redis_gather-5
+    return is_needed && all->count >= (draws ? DRAWS_MIN : 2); // redis_gather-5
 }

@@ -92,7 +92,8 @@ struct gr_redis_call {
     uint32_t index;
     uint8_t acks, durable; // replicas that acknowledged, when it wrote; that have synced it
     bool in, wrote, reads;
-    bool continues; // it is not the first request of its call
+    bool continues;  // it is not the first request of its call
+    bool is_ordered; // its plain write has taken effect
 };
 
 struct gr_redis_span {
@@ -120,8 +121,34 @@ struct gr_redis_sample {
     uint32_t first_size, words;
 };
 
+// How a command takes its place in the order of its connection (redis_order.c).
+enum gr_redis_kind { GR_REDIS_OTHER, GR_REDIS_PLAIN_READ, GR_REDIS_PLAIN_WRITE };
+
+struct gr_redis_turn {
+    enum gr_redis_kind kind;
+    const struct gr_bytes *word; // a copy, if the command may have to be repeated
+    struct gr_instant began, changed_at;
+    struct gr_run_tag run;
+    uint32_t requests;          // that it has sent
+    uint32_t unordered;         // of a plain write: the calls that have not taken effect
+    uint8_t attempts;           // that were not atomic
+    bool is_void;               // Its reply is discarded.
+    bool is_torn;               // That is because it was not atomic.
+    bool is_repeat, is_counted; // An earlier attempt has started; that is in the statistics.
+};
+
+struct gr_redis_order {
+    struct gr_redis_command *unsettled; // the first command that has not taken effect, or NULL
+    uint32_t count;                     // of the commands from there on
+    uint32_t window;                    // redis_order-4; 0: GR_REDIS_WINDOW
+    uint64_t run;                       // that a further plain write may join, or 0
+    struct gr_instant floor;            // redis_order-2
+    struct gr_list repeats;             // commands that come before the input
+};
+
 struct gr_redis_command {
     struct gr_list_node link;
+    struct gr_redis_turn turn;
     const struct gr_redis_spec *spec; // NULL: not a command that is offered; `error` says why
     const struct gr_redis_spec *top;  // the same, or what it is a subcommand of
     struct gr_redis_denial denial;
@@ -143,6 +170,7 @@ struct gr_redis_command {
     bool called;      // by a script, which is given the reply
     bool denied;      // it has failed for its condition
     bool has_batches; // it writes its key with several requests, so it needs a transaction
+    bool is_atomic;   // it needs one for another reason
     bool needs_locks; // a prefetch whose lock timeout fails its transaction (redis_time-3)
     bool essential;   // if it fails, its transaction fails
     uint32_t database;
@@ -194,6 +222,9 @@ struct gr_redis_write {
 struct gr_redis_batch {
     bool open;  // commands are queued
     bool wrong; // one of them, or a WATCH, was refused
+    // redis_transaction-3. The first command that would end a part with data commands, and whether more follow.
+    const struct gr_redis_spec *separator;
+    bool has_data, is_split;
     struct gr_arena arena;
     struct gr_list commands, watched;
 };
@@ -218,7 +249,7 @@ enum gr_redis_stage {
 struct gr_redis_transaction {
     enum gr_redis_stage state;
     bool block; // of MULTI/EXEC
-    bool mute, ordered;
+    bool mute;
     bool paced;                    // it has run a script
     bool counted;                  // its error reply is in the statistics
     struct gr_redis_sample sample; // of the command that began it
@@ -330,12 +361,12 @@ struct gr_redis {
     struct gr_list queue;             // commands that are started and not yet answered
     struct gr_redis_command *parked;  // the next one, which may not start yet
     struct gr_redis_command *waiting; // a WAIT or WAITAOF
-    struct gr_redis_command *spare;   // free commands, by link.after
+    struct gr_redis_order order;
+    struct gr_redis_command *spare; // free commands, by link.after
     uint32_t spare_count;
     struct gr_map calls, holds;
     uint32_t ticket;
     uint32_t reading, taking; // commands under way that read; that have GR_REDIS_TAKES
-    uint32_t writing;         // commands under way that write
     size_t held;              // bytes of answers kept until their turn
     size_t guess;             // bytes that a reading command is likely to answer
 
@@ -369,15 +400,15 @@ struct gr_redis {
     struct gr_redis_transaction transaction;
     bool rests; // the transaction continues when the timer fires
     // redis_combine.c
-    bool may_combine;    // the next write may be a first unit although it conflicts with nothing
-    uint8_t units_max;   // 0: GR_GROUP_UNITS_MAX
-    uint8_t commits_max; // redis_combine-5; 0: not measured yet
+    uint8_t units_max;       // 0: GR_GROUP_UNITS_MAX
     uint64_t combines_after; // that many commands
     struct gr_subscriber subscriber;
 };
 
 // ---- redis.c ---------------------------------------------------------------------------------
 
+// Turns the words of the command into its requests, or into an error. It may be called again.
+void gr_redis_prepare(struct gr_redis *session, struct gr_redis_command *cmd);
 // Starts all commands that may start now.
 void gr_redis_pump(struct gr_redis *session);
 // The input that no command has taken. It begins with the command that is being started, if any.
@@ -386,6 +417,8 @@ struct gr_bytes gr_redis_peek(const struct gr_redis *session);
 void gr_redis_consume(struct gr_redis *session, size_t size);
 // Something came behind the newest command that was read.
 bool gr_redis_has_more(const struct gr_redis *session);
+// Copies the command's words from the input (redis-5), and prepares it.
+void gr_redis_prepare_kept(struct gr_redis *session, struct gr_redis_command *cmd);
 
 // A command of a batch or a script, prepared. The words are copied, unless it `borrows` them.
 struct gr_redis_command *gr_redis_command_of(
@@ -393,6 +426,21 @@ struct gr_redis_command *gr_redis_command_of(
 
 // Of a command without calls: runs it, and finishes it unless it waits.
 void gr_redis_run(struct gr_redis *session, struct gr_redis_command *cmd);
+
+// ---- redis_order.c ---------------------------------------------------------------------------
+
+// Sets the command's kind, and says whether it needs a transaction. It has been prepared without an error.
+void gr_redis_order_classify(const struct gr_redis *session, struct gr_redis_command *cmd);
+// These three are not for the commands of a transaction. The command may start; it has joined the queue; it is done, or
+// its writes have taken effect.
+bool gr_redis_order_admits(const struct gr_redis *session, const struct gr_redis_command *cmd);
+void gr_redis_order_start(struct gr_redis *session, struct gr_redis_command *cmd);
+void gr_redis_order_settle(struct gr_redis *session);
+// Before the result is taken. It may void the command.
+void gr_redis_order_on_result(
+    struct gr_redis *session, struct gr_redis_call *call, const struct gr_result *result);
+// The plain write of that call has taken effect. Returns true if no command waits for earlier ones any more.
+bool gr_redis_order_on_effect(struct gr_redis *session, struct gr_redis_call *call);
 
 // ---- redis_budget.c --------------------------------------------------------------------------
 
@@ -513,6 +561,8 @@ void gr_redis_transaction_begin(
     struct gr_redis *session, struct gr_redis_command *cmd, const struct gr_list *commands);
 // Likewise, for a copy of `cmd` itself.
 void gr_redis_transaction_of_one(struct gr_redis *session, struct gr_redis_command *cmd);
+// redis_transaction-3. The command is about to be queued behind MULTI.
+void gr_redis_transaction_note_queued(struct gr_redis *session, const struct gr_redis_spec *spec);
 // Takes one step, which may park a command. False: it has to wait.
 bool gr_redis_transaction_go_on(struct gr_redis *session);
 // The request is about to be submitted.
@@ -544,16 +594,13 @@ struct gr_redis_unit {
 struct gr_redis_combined {
     struct gr_redis_unit *unit[GR_GROUP_UNITS_MAX];
     uint8_t count;
-    uint8_t commits;             // that they need one after the other, if they are ordered
-    struct gr_instant closes;    // redis_combine-3
-    struct gr_instant evaluated; // when the latest unit ended
+    struct gr_instant closes; // redis_combine-3
     struct gr_unit_outcomes outcomes;
 };
 
-// It writes, and is no plain SET.
 static inline bool gr_redis_is_combinable_write(const struct gr_redis_command *cmd)
 {
-    return cmd->writes && !gr_update_is_plain(&cmd->ask);
+    return cmd->writes && cmd->turn.kind != GR_REDIS_PLAIN_WRITE;
 }
 
 // Declares the keys of the transaction that `cmd` begins, if that can run in a group.

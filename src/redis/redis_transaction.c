@@ -11,8 +11,8 @@
 //       the transaction fails as a whole, the reply is one error.
 //   redis_transaction-2  An attempt that lost a conflict or a lock is repeated with its original age,
 //       after a random backoff. The error is returned after PATIENCE_MS and ATTEMPTS_MIN attempts.
-//   redis_transaction-3  A block is split into parts, each of them a transaction, around a command that
-//       must not be repeated and where its reply exceeds half of the output limit. If a later part
+//   redis_transaction-3  A command that must not be repeated, such as AUTH or CONFIG SET, runs as a part of its own. A
+//       block is refused if that would separate two of its data commands, or one of them from its WATCH. If a later part
 //       fails, each remaining command gets that error.
 //   redis_transaction-4  A client that does not read its replies never keeps a lock. A part begins
 //       only when there is room for its output.
@@ -76,8 +76,7 @@ void gr_redis_transaction_begin(
         gr_bytes(cmd->sample.first, GR_MIN(cmd->sample.first_size, GR_REDIS_SLOW_WORD_BYTES)))
                            .data;
     cmd->sample.spec = NULL;
-    tx->ordered = session->host.agreed(session->host.host, GR_AGREED_WRITE_ORDER) ==
-                  GR_WRITE_ORDER_CONNECTION;
+    tx->tag.only_reads = cmd->is_atomic && !cmd->writes;
     tx->first = commands->first;
     tx->left = commands->count;
     gr_redis_declare(session, cmd);
@@ -121,8 +120,7 @@ void gr_redis_transaction_end(struct gr_redis *session)
 
 bool gr_redis_ends_lookahead(const struct gr_redis_queued *queued)
 {
-    static const struct gr_redis_group ends = {
-        .names = " select gr.bucket wait waitaof auth hello "};
+    static const struct gr_redis_group ends = {.names = " select gr.bucket auth hello "};
     return gr_redis_group_has(&ends, queued->word[0]);
 }
 
@@ -173,7 +171,6 @@ void gr_redis_transaction_tag(struct gr_redis *session, struct gr_request *reque
     if (tx->declared.units > 0 && !tx->tag.continues && !tx->tag.is_alone &&
         tx->attempts <= GROUPED_ATTEMPTS)
         request->transaction.declared = &tx->declared;
-    request->ordered = tx->ordered;
     request->paced = tx->paced;
     request->is_rewritten = request->verb == GR_VERB_DELETE && session->run.script == NULL &&
                             is_written_later(tx, request->key.key);
@@ -359,26 +356,36 @@ static void conclude(struct gr_redis *session)
 
 // ---- the next command ------------------------------------------------------------------------
 
-// redis_transaction-3. WAIT needs the earlier writes to be committed.
-static bool runs_alone(const struct gr_redis_command *cmd)
+// redis_transaction-3.
+static bool runs_alone(const struct gr_redis_spec *spec)
 {
-    const struct gr_redis_spec *spec = cmd->spec;
     return spec != NULL &&
-           ((spec->flags & (GR_REDIS_ADMIN | GR_REDIS_OPEN)) || spec->run == gr_redis_run_wait ||
-               spec->run == gr_redis_run_waitaof ||
+           ((spec->flags & (GR_REDIS_ADMIN | GR_REDIS_OPEN)) ||
                ((spec->flags & GR_REDIS_PUBSUB) && gr_pubsub_changes_subscriptions(spec)));
+}
+
+void gr_redis_transaction_note_queued(struct gr_redis *session, const struct gr_redis_spec *spec)
+{
+    struct gr_redis_batch *batch = &session->batch;
+    bool uses_data =
+        spec->flags & (GR_REDIS_READ | GR_REDIS_WRITE) || spec->run == gr_redis_run_eval;
+    if (batch->separator != NULL && uses_data)
+        batch->is_split = true;
+    else if (batch->separator == NULL && runs_alone(spec) &&
+             (batch->has_data || batch->watched.count > 0))
+        batch->separator = spec;
+    batch->has_data |= uses_data;
 }
 
 // NULL: this part has no further command.
 static struct gr_redis_command *next_queued(struct gr_redis *session)
 {
     struct gr_redis_transaction *tx = &session->transaction;
-    tx->splits |= tx->started > 0 && tx->reply.size > session->output_max / 2;
     if (tx->next == NULL || tx->splits || tx->changed || tx->failure.err != GR_OK)
         return NULL;
     const struct gr_redis_queued *queued = (const struct gr_redis_queued *)tx->next;
     struct gr_redis_command *cmd = gr_redis_command_of(session, queued->word, queued->count, true);
-    tx->splits = runs_alone(cmd);
+    tx->splits = runs_alone(cmd->spec);
     struct gr_redis_command *locks = gr_redis_time_locks(session, cmd);
     if (locks != NULL || (tx->splits && (tx->started > 0 || tx->open))) {
         gr_redis_command_free(session, cmd);

@@ -192,7 +192,7 @@ GR_REDIS_PREPARE(waitaof)
 // (cmd->timed_out).
 static bool wait_ends(struct gr_redis *session, struct gr_redis_command *cmd, bool reached)
 {
-    if (reached)
+    if (reached || cmd->inner) // A block does not wait, as in Redis.
         return true;
     session->told = cmd->timed_out;
     if (cmd->timed_out)

@@ -21,7 +21,7 @@
 //       are read, and what the store has done do not wait for it. How long it waited is told
 //       (node-5 of core/node.c), counted from the earliest moment at which its bytes can have come.
 //   turn-5  The requests of a transaction in progress go first and are not limited by turn-3, because
-//       the requests that have begun may be waiting for its locks.
+//       the requests that have begun may be waiting for its locks. Nor does turn-3 divide the writes of an MSET (run-5).
 //   turn-6  A few small requests may begin until three quarters of memory_max are in use. The largest
 //       single write takes more than half, and must not stop the requests for other keys.
 //   turn-7  After a large request, those that wait go before the transactions of turn-5. The batches of
@@ -83,6 +83,9 @@ static void emit(void *host, const struct gr_effect *effect)
         return;
     case GR_EFFECT_ACKED:
         gr_clients_acked(server, effect->ticket, effect->acks, effect->durable);
+        return;
+    case GR_EFFECT_ORDERED:
+        gr_clients_ordered(server, effect->ticket);
         return;
     case GR_EFFECT_HOLDS:
         gr_roster_holds(server, effect->holds);
@@ -180,7 +183,7 @@ static bool may_begin(const struct gr_server *server, const struct gr_request *r
     uint32_t begun = server->turn.scheduler.in_flight;
     size_t bytes = gr_request_bytes(request);
     size_t quarters = begun < FEW_REQUESTS && bytes <= SMALL_BYTES ? 3 : 2;
-    return begun == 0 || request->transaction.continues ||
+    return begun == 0 || request->transaction.continues || request->run.continues ||
            (begun < config->calls_max / 2 &&
                gr_node_memory(server->node) + bytes <= config->memory_max / 4 * quarters);
 }

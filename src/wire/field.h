@@ -23,6 +23,7 @@ struct gr_field_out {
     uint32_t *place;        // open addressing: number + 1 of an actor, 0 = free; twice the capacity
     uint32_t actor_count, actor_capacity;
     uint32_t items_left; // see gr_field_spend
+    uint8_t version;     // of the peer protocol; 0 outside a message
     // Both, as long as these are enough.
     struct gr_actor few[GR_FIELD_ACTORS_FEW];
     uint32_t few_place[2 * GR_FIELD_ACTORS_FEW];
@@ -53,7 +54,8 @@ struct gr_field_in {
     struct gr_actor *actor;
     uint32_t actor_count, actor_capacity;
     uint32_t items_left;
-    bool parts; // a record may be a part (folder-3)
+    bool parts;      // a record may be a part (folder-3)
+    uint8_t version; // as in struct gr_field_out
 };
 
 // `bytes` must not be empty.

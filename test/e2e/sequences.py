@@ -227,7 +227,7 @@ def increment_after_write(scene: Scene) -> None:
 
 
 def pipeline_order(scene: Scene) -> None:
-    """A writer pipelines a document and a pointer to it. Requires `write_order = connection`."""
+    """A writer pipelines a document and a pointer to it."""
     text, count = b"x" * 2000, 25 * scene.scale
 
     def write(client: Client, put: Command, finished: threading.Event) -> list[int]:

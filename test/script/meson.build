@@ -121,8 +121,6 @@ script_names = [
     'put_founding',
     'put_indeterminate',
     'put_kept_too',
-    'put_reset',
-    'put_reset_report',
     'put_spare',
     'put_spare_silent',
     'put_spare_interval',

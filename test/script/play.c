@@ -198,10 +198,11 @@ static void on_ring(struct player *player, const struct line *line, enum gr_cana
     config.seed = 1;
     config.ring = &player->ring;
     config.canary = canary;
-    config.lag_interval.ns = 0; // test/unit/lag_test.c has the polls
-    config.skips_checks = true; // test/unit/health_test.c has those
-    config.skips_claims = true; // test/unit/claim_test.c has those
-    config.skips_terms = true;  // test/unit/terms_test.c has those
+    config.lag_interval.ns = 0;     // test/unit/lag_test.c has the polls
+    config.skips_checks = true;     // test/unit/health_test.c has those
+    config.skips_claims = true;     // test/unit/claim_test.c has those
+    config.skips_terms = true;      // test/unit/terms_test.c has those
+    config.skips_first_read = true; // test/unit/plain_order_test.c has that
     config.r = words_quorum(&player->words, line, "r", "2");
     config.w = words_quorum(&player->words, line, "w", "2");
     config.calls_max = (uint32_t)number_or(player, line, "calls", "100");

@@ -153,11 +153,10 @@ static const struct {
     {GR_AGREED_PW, "0", 0, NULL},
     {GR_AGREED_PW, "off", -1, NULL},
     {GR_AGREED_PW, "local", -1, NULL},
-    {GR_AGREED_WRITE_ORDER, "key", 0, NULL},
-    {GR_AGREED_WRITE_ORDER, "Connection", 1, "connection"},
-    {GR_AGREED_WRITE_ORDER, "overlap", 2, NULL},
-    {GR_AGREED_WRITE_ORDER, "1", -1, NULL},
-    {GR_AGREED_WRITE_ORDER, "refuse", -1, NULL},
+    {GR_AGREED_CONDITIONAL, "Refuse", 1, "refuse"},
+    {GR_AGREED_CONDITIONAL, "available", 2, NULL},
+    {GR_AGREED_CONDITIONAL, "1", -1, NULL},
+    {GR_AGREED_CONDITIONAL, "sync", -1, NULL},
 };
 
 // param-1.
@@ -182,10 +181,12 @@ static void test_words(void **state)
 static void test_table(void **state)
 {
     (void)state;
+    unsigned number = 0;
     for (enum gr_agreed_key key = 1; key < GR_AGREED_KEYS; key++) {
+        number += 1 + gr_agreed_is_retired(number + 1);
         assert_int_equal(gr_agreed_find(gr_bytes_text(gr_agreed_param(key)->name)), key);
         assert_true(key <= GR_AGREED_W || gr_agreed_fits(key, gr_agreed_default(key)));
-        assert_int_equal(gr_agreed_info(key)->number, key + (key >= (int)GR_AGREED_RETIRED));
+        assert_int_equal(gr_agreed_info(key)->number, number);
         assert_in_range(gr_agreed_info(key)->since, GR_SPOKEN_OLDEST, GR_SPOKEN_NEWEST);
     }
     assert_int_equal(gr_agreed_default(GR_AGREED_VALUE_MAX), GR_VALUE_BYTES_MAX);

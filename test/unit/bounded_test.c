@@ -232,7 +232,6 @@ static void own_transaction(void)
     begin_bounded();
     trio_low_space(B, true);
     trio_delay(A, true);
-    trio_set(GR_AGREED_WRITE_ORDER, 1);
     trio_expect(B, "MULTI", "OK");
     trio_expect(B, "SET other 1", "QUEUED");
     trio_expect(B, "SET k new", "QUEUED");

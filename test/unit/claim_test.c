@@ -30,7 +30,10 @@ static void rings_differ(void)
 static void rings_differ_under_claims(void)
 {
     trio_skip_terms();
-    rings_differ();
+    trio_ring("BCA", "B");
+    trio_delay(A, true);
+    trio_delay(B, true);
+    expect_one_winner();
 }
 
 // claim-3.

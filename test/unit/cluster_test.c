@@ -242,14 +242,13 @@ static void test_modes(void **state)
 static void test_every_setting(void **state)
 {
     (void)state;
-    write_text(
-        "format = 1\n" ID SECRET "partitions = 16\nr = quorum\nw = ALL\nn = 3\n"
-        "durability = buffered\nsync_interval = 1 s\nvalue_max = 1MiB\nsiblings_max = 5\n"
-        "conditional = refuse\ndatabases = 4\nwrite_order = overlap\npw = one\nmax_age = 1d\n"
-        "reads = bounded\nbackground_bandwidth = 1g\npr = all\nhttp_dialect = riak\n" MEMBER
-        "member = n2 h h:1 h:2\nmember = n3 h h:3 h:4\n");
+    write_text("format = 1\n" ID SECRET "partitions = 16\nr = quorum\nw = ALL\nn = 3\n"
+               "durability = buffered\nsync_interval = 1 s\nvalue_max = 1MiB\nsiblings_max = 5\n"
+               "conditional = refuse\ndatabases = 4\npw = one\nmax_age = 1d\n"
+               "reads = bounded\nbackground_bandwidth = 1g\npr = all\nhttp_dialect = riak\n" MEMBER
+               "member = n2 h h:1 h:2\nmember = n3 h h:3 h:4\n");
     static const uint32_t wanted[GR_AGREED_KEYS] = {
-        0, 2, 3, 2, 1000, 1 << 20, 5, 1, 4, 2, 1, 86400000, 1, 1 << 30, 3, 1};
+        0, 2, 3, 2, 1000, 1 << 20, 5, 1, 4, 1, 86400000, 1, 1 << 30, 3, 1};
     for (int pass = 0; pass < 2; pass++) {
         struct gr_cluster cluster;
         assert_int_equal(gr_cluster_read(path, &cluster, why, sizeof(why)), GR_OK);

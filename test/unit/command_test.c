@@ -184,16 +184,6 @@ static void commit_continues(void)
     trio_everywhere("MGET k0 k60 k199", "[1 nil 1]");
 }
 
-// commit-3.
-static void ordered_commit_stops(void)
-{
-    trio_set(GR_AGREED_WRITE_ORDER, 1);
-    begin_slow_block("INCR");
-    revoke_lock("b");
-    trio_expect(B, "", "-INCOMPLETE");
-    trio_expect(A, "MGET a b c", "[1 nil nil]");
-}
-
 // commit-4.
 static void reader_restarts(void)
 {
@@ -465,7 +455,6 @@ int main(void)
         {"a clock reset voids a lock", clock_reset_voids_a_lock, 2, {0}},
         {"a lock delays the pruning of its actor", lock_delays_pruning, 2, {0}},
         {"a commit continues after a failed key", commit_continues, 2, {0}},
-        {"an ordered commit stops at a failed key", ordered_commit_stops, 2, {0}},
         {"a read-only block restarts after a lost lock", reader_restarts, 2, {0}},
         {"large working copies are committed early", large_copies_are_committed, 2, {0}},
         {"a scanning DEL reports its failed commit", solo_reports_its_commit, 2, {0}},

@@ -259,6 +259,7 @@ static void hint_an_increment(int64_t read_timeout_ms)
 // Fallback nodes are asked after half of the timeout, which is before the delayed answer.
 static void a_hint_is_not_the_whole_counter(void)
 {
+    trio_skip_terms();
     hint_an_increment(TRIO_DELAY_MS * 3 / 2);
     trio_delay(A, true);
     trio_expect(B, "GET n", "105");
@@ -266,6 +267,7 @@ static void a_hint_is_not_the_whole_counter(void)
 
 static void hints_answer_once_the_owner_is_silent(void)
 {
+    trio_skip_terms();
     hint_an_increment(2000);
     trio_drop(GR_MSG_READ, true); // A answers pings, but not this read
     trio_begin(B, "GET n");

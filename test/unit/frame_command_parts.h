@@ -152,6 +152,7 @@ static inline const struct gr_command *some_command(
         command->has_others = some_flag(random);
         command->anyhow = some_flag(random);
         command->ignores_string = command->age % 2 == 0;
+        command->only_reads = some_flag(random);
         command->counted = some_flag(random);
         request->scope = some_scope(random, arena);
         return command;
@@ -196,6 +197,8 @@ static inline const struct gr_result *some_result(struct gr_random *random, stru
         grant->state = some_record(random, arena, SOME_ALL);
         grant->keeps_value =
             grant->state.count == 1 && grant->state.folder == NULL && grant->pen.over % 2 == 0;
+        grant->version = some_flag(random) ? gr_random_next(random) : 0;
+        grant->age_us = (uint32_t)(grant->version >> 32);
         grant->lacks_owners = result->existed; // The two share a flag.
         result->grant = grant;
         result->existed = result->written = false;
@@ -265,8 +268,12 @@ static inline void add_command(
         m->checked.store_us = (uint32_t)gr_random_below(random, UINT32_MAX);
     if (m->type == GR_MSG_CLAIM)
         m->claim.ticket = gr_random_next(random);
+    if (m->type == GR_MSG_MATCH)
+        m->match.ordered = gr_random_next(random);
+    static const uint32_t ages[] = {0, UINT32_MAX, 77};
     if (m->type == GR_MSG_MATCHED)
-        m->matched.bits = gr_random_next(random);
+        m->matched = (struct gr_msg_matched){
+            gr_random_next(random), ages, (uint32_t)gr_random_below(random, GR_COUNT(ages) + 1)};
     if (m->type == GR_MSG_PING)
         m->ping.draining = flag;
     if (m->type == GR_MSG_PONG)
@@ -316,10 +323,11 @@ static inline bool same_command(const struct gr_command *a, const struct gr_comm
     return a->kind == b->kind && same_request(&a->request, &b->request) &&
            a->transaction == b->transaction && a->age == b->age && a->has_lock == b->has_lock &&
            a->has_others == b->has_others && a->anyhow == b->anyhow &&
-           a->ignores_string == b->ignores_string && a->counted == b->counted &&
-           a->keeps_lock == b->keeps_lock && a->confirms == b->confirms &&
-           a->degraded == b->degraded && a->accepts_full == b->accepts_full &&
-           a->fails_over == b->fails_over && a->insists == b->insists && a->time_us == b->time_us &&
+           a->ignores_string == b->ignores_string && a->only_reads == b->only_reads &&
+           a->counted == b->counted && a->keeps_lock == b->keeps_lock &&
+           a->confirms == b->confirms && a->degraded == b->degraded &&
+           a->accepts_full == b->accepts_full && a->fails_over == b->fails_over &&
+           a->insists == b->insists && a->time_us == b->time_us &&
            a->request.sent == b->request.sent && same_record(&a->draft, &b->draft) &&
            a->local == b->local && a->counts == b->counts && a->refusal == b->refusal &&
            a->mode == b->mode && a->request.transaction.time.ms == b->request.transaction.time.ms &&
@@ -338,7 +346,8 @@ static inline bool same_grant(const struct gr_lock_grant *a, const struct gr_loc
            a->pen.over == b->pen.over && a->term == b->term && a->now.ms == b->now.ms &&
            a->keeps_value == b->keeps_value && a->kept_bytes == b->kept_bytes &&
            a->lacks_owners == b->lacks_owners && a->has_majority == b->has_majority &&
-           a->is_confirmed == b->is_confirmed && same_record(&a->state, &b->state);
+           a->is_confirmed == b->is_confirmed && a->version == b->version &&
+           a->age_us == b->age_us && same_record(&a->state, &b->state);
 }
 
 static inline bool same_result(const struct gr_result *a, const struct gr_result *b)

@@ -195,7 +195,9 @@ static inline struct gr_msg_state some_key_state(struct gr_random *random, struc
         .has_recency = some_flag(random),
         .unverified = some_flag(random),
         .marked = some_flag(random),
-        .has_stamp = some_flag(random)};
+        .has_stamp = some_flag(random),
+        .is_ordered = some_flag(random)};
+    state.age_us = state.is_ordered ? (uint32_t)some_u64(random) : 0;
     if (gr_random_chance(random, 200))
         state.agreed = some_lists(random, arena, 1).clock;
     if (state.has_recency) {
@@ -217,10 +219,8 @@ static inline void add_request(
     if (m->type == GR_MSG_DELTA)
         m->delta = some_delta(random, arena);
     if (m->type == GR_MSG_ACK) {
-        struct gr_record report = some_record(random, arena, SOME_ALL);
         static const uint64_t further[] = {UINT64_MAX, 1, 77};
         m->ack = (struct gr_msg_ack){.durable = some_flag(random),
-            .report = report.count > 0 ? report : GR_RECORD_NOTHING,
             .further_list = further,
             .further_count = (uint32_t)(member % (GR_COUNT(further) + 1)),
             .has_other_stamp = member % 3 == 0};
@@ -231,7 +231,8 @@ static inline void add_request(
             .without_values = some_flag(random),
             .bounded = some_flag(random),
             .stamp = some_flag(random) ? gr_random_next(random) : 0,
-            .wants_agreed = some_flag(random)};
+            .wants_agreed = some_flag(random),
+            .is_ordered = some_flag(random)};
     if (m->type == GR_MSG_STATE)
         m->state = some_key_state(random, arena);
     if (m->type == GR_MSG_REPAIR)
@@ -276,6 +277,10 @@ static inline void add_draw(struct gr_random *random, struct gr_arena *arena, st
     }
     if (m->type == GR_MSG_DRAW && m->draw.plain && m->draw.count == NULL)
         m->draw.may_read = gr_random_chance(random, 500);
+    if (m->type == GR_MSG_DRAW && m->draw.count == NULL) {
+        m->draw.is_ordered = some_flag(random);
+        m->draw.is_exclusive = m->draw.is_ordered && some_flag(random);
+    }
 }
 
 static inline void add_page(struct gr_random *random, struct gr_arena *arena, struct gr_message *m)
@@ -348,8 +353,9 @@ static inline bool same_count(const struct gr_increment *a, const struct gr_incr
 static inline bool same_draw(const struct gr_draw *a, const struct gr_draw *b)
 {
     return same_count(a->count, b->count) && gr_record_equal(&a->shares, &b->shares) &&
-           a->plain == b->plain && a->may_read == b->may_read && a->remove == b->remove &&
-           a->bytes == b->bytes && gr_context_equal(&a->seen, &b->seen);
+           a->plain == b->plain && a->may_read == b->may_read && a->is_ordered == b->is_ordered &&
+           a->is_exclusive == b->is_exclusive && a->remove == b->remove && a->bytes == b->bytes &&
+           gr_context_equal(&a->seen, &b->seen);
 }
 
 // These compare a field of `a` and `b`. SAME_ITEMS is for a list whose items have no padding.
@@ -409,12 +415,12 @@ static inline bool same_key_state(const struct gr_msg_state *a, const struct gr_
     return SAME_BY(same_record, record) && SAME_CLOCKS(clock, 1) &&
            SAME_ITEMS(page_digests, GR_PAGES) && SAME(has_recency) && SAME(recency.ring) &&
            SAME(recency.known) && SAME(recency.lag.ns) && SAME(unverified) && SAME(marked) &&
-           SAME(has_stamp) && SAME_CLOCKS(agreed, 1);
+           SAME(is_ordered) && SAME(age_us) && SAME(has_stamp) && SAME_CLOCKS(agreed, 1);
 }
 
 static inline bool same_match(const struct gr_msg_match *a, const struct gr_msg_match *b)
 {
-    bool same = SAME_LIST(fingerprint_list, key_count) && SAME(is_for_expiry);
+    bool same = SAME_LIST(fingerprint_list, key_count) && SAME(is_for_expiry) && SAME(ordered);
     for (uint32_t i = 0; same && i < a->key_count; i++)
         same = SAME_BY(same_key, key_list[i]);
     return same;
@@ -519,8 +525,7 @@ static inline bool same_fields(const struct gr_message *a, const struct gr_messa
     case GR_MSG_DELTA:
         return SAME_BY(same_delta, delta);
     case GR_MSG_ACK:
-        return SAME(ack.durable) && SAME(ack.has_other_stamp) && SAME_BY(same_record, ack.report) &&
-               SAME(ack.further_count) &&
+        return SAME(ack.durable) && SAME(ack.has_other_stamp) && SAME(ack.further_count) &&
                (a->ack.further_count == 0 || memcmp(a->ack.further_list, b->ack.further_list,
                                                  a->ack.further_count * sizeof(uint64_t)) == 0);
     case GR_MSG_DRAW:
@@ -529,7 +534,8 @@ static inline bool same_fields(const struct gr_message *a, const struct gr_messa
         return SAME_BY(same_drawn, drawn);
     case GR_MSG_READ:
         return SAME_BY(same_scope, read.scope) && SAME(read.owed_to) && SAME(read.without_values) &&
-               SAME(read.bounded) && SAME(read.stamp) && SAME(read.wants_agreed);
+               SAME(read.bounded) && SAME(read.stamp) && SAME(read.wants_agreed) &&
+               SAME(read.is_ordered);
     case GR_MSG_STATE:
         return SAME_BY(same_key_state, state);
     case GR_MSG_REPAIR:
@@ -539,7 +545,7 @@ static inline bool same_fields(const struct gr_message *a, const struct gr_messa
     case GR_MSG_MATCH:
         return SAME_BY(same_match, match);
     case GR_MSG_MATCHED:
-        return SAME(matched.bits);
+        return SAME(matched.bits) && SAME_LIST(matched.age_list, matched.age_count);
     case GR_MSG_SCAN:
         return SAME_BY(same_scan, scan);
     case GR_MSG_PAGE:

@@ -46,8 +46,12 @@ static void test_round_trip(void **state)
                 .bucket = some_bytes(&random, &arena, 0, 8),
                 .below = some_clock(&random, &arena)};
             m.floors = (struct gr_floors){&floor, floor.below.count > 4};
-            for (uint8_t v = GR_FRAME_VERSION_MIN; v <= GR_FRAME_VERSION; v++)
-                check_round_trip(&out, &arena, v, &m);
+            check_round_trip(&out, &arena, GR_FRAME_VERSION, &m);
+            if (type == GR_MSG_MATCH) // Protocol 8 lacks these fields.
+                m.match.ordered = 0;
+            if (type == GR_MSG_MATCHED)
+                m.matched.age_count = 0;
+            check_round_trip(&out, &arena, GR_FRAME_VERSION_MIN, &m);
             gr_arena_clear(&arena);
         }
     gr_writer_deinit(&out);

@@ -22,6 +22,7 @@ static void more_keys_than_a_batch_holds(void)
 {
     char command[512] = "EXISTS";
     trio_expect(A, "SET k v", "OK");
+    trio_pass(1); // A later change would repeat the command.
     for (size_t i = 0; i < 2 * GR_MATCH_KEYS_MAX + 1; i++)
         memcpy(command + strlen("EXISTS") + 2 * i, " k", sizeof " k");
     trio_expect(B, command, "129");
@@ -31,6 +32,7 @@ static void more_keys_than_a_batch_holds(void)
 // get_batch-1, get_batch-2. A misses one write of each kind.
 static void stale_replica(void)
 {
+    trio_skip_terms();
     trio_config(A)->lag_interval.ns = 0; // A does not notice that it has missed writes (missed-1)
     trio_restart(A);
     trio_mend();
@@ -55,6 +57,7 @@ static void stale_replica(void)
 static void late_peer(void)
 {
     trio_expect(A, "MSET a 1 b 2", "OK");
+    trio_pass(TRIO_DELAY_MS); // A later change would repeat the command.
     trio_delay(B, true);
     int64_t began = trio_ms();
     trio_expect(A, "MGET a b", "[1 2]");

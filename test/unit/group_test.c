@@ -43,14 +43,12 @@ static void writes_of_one_key(void)
     uint64_t before = gr_node_stats(trio_node(A)).replica_writes;
     pipeline(
         B, "RPUSH l a;RPUSH l b;INCR l;LLEN l;RPUSH l c;LPOP l;WAIT 2 0", "1 2 -WRONGTYPE 2 3 a 2");
-    trio_check(gr_node_stats(trio_node(A)).replica_writes == before + 2,
-        "all but the first are one write");
+    trio_check(gr_node_stats(trio_node(A)).replica_writes == before + 1, "all are one write");
     trio_everywhere("LRANGE l 0 -1", "[b c]");
 }
 
 static void blocks_and_scripts(void)
 {
-    trio_set(GR_AGREED_WRITE_ORDER, GR_WRITE_ORDER_OVERLAP);
     pipeline(B,
         "EVAL INCR 1 a;MULTI;INCR a;INCR b;EXEC;GET b;MULTI;EXEC;SET c 5 NX;EVAL INCR 2 b c;GET c",
         "1 OK QUEUED QUEUED [2 1] 1 OK [] OK 2 6");
@@ -75,8 +73,6 @@ static void what_keeps_its_path(void)
     pipeline(B, "EVAL INCR 1 k;SELECT 1;EVAL INCR 1 k;MULTI;INCR k;NOSUCH;EXEC;GET k",
         "1 OK 1 OK QUEUED -ERR -EXECABORT 1");
     pipeline(B, "EVAL INCR 1 a;MSET s 1;EVAL INCR 1 b", "1 OK 1");
-    trio_set(GR_AGREED_WRITE_ORDER, 1);
-    pipeline(B, "EVAL INCR 1 a;EVAL INCR 1 b", "1 1");
     trio_check(grouped() == 0, "nothing is combined");
 }
 
@@ -134,14 +130,15 @@ static void slow_lock(void)
     expect_all(B, 6, "OK QUEUED [2] OK QUEUED [1]");
 }
 
-// group-5. The scripts do not use the locked key.
+// group-5, gate-3. The scripts do not use the locked key.
 static void read_of_locked_key(void)
 {
     trio_hold_lock("slow", true);
-    int64_t began = trio_ms();
-    pipeline(B, "EVAL INCR 1 a;GET slow;GET slow;EVAL INCR 1 b", "1 nil nil 1");
-    trio_check(trio_ms() - began <= 510, "the reads wait for read_timeout at most");
+    int count = send_all(B, "EVAL INCR 1 a;GET slow;GET slow;EVAL INCR 1 b");
+    trio_pass(1000);
+    trio_expect(C, "MGET a b", "[1 nil]");
     trio_hold_lock("slow", false);
+    expect_all(B, count, "1 nil nil 1");
 }
 
 // commit-8. The coordinator revokes the lock of `lost` while the commit is on its way.
@@ -165,7 +162,6 @@ static void lose_lock(const char *commands, const char *replies, const char *val
 
 static void own_outcomes(void)
 {
-    trio_set(GR_AGREED_WRITE_ORDER, GR_WRITE_ORDER_OVERLAP);
     lose_lock("EVAL INCR 1 a;EVAL INCR 1 lost;EVAL INCR 1 b", "1 -NOTDONE 1", "[1 1 nil]");
 }
 
@@ -173,68 +169,24 @@ static void own_outcomes(void)
 static void seen_change_is_not_rejected(void)
 {
     trio_skip_terms();
-    trio_set(GR_AGREED_WRITE_ORDER, GR_WRITE_ORDER_OVERLAP);
     lose_lock("EVAL INCR 1 a;EVAL INCR 1 lost;GET lost;EVAL INCR 2 lost b",
         "1 -INCOMPLETE -NOTDONE -INCOMPLETE", "[1 1 nil]");
 }
 
-// commit_order-3, redis_combine-2.
+// redis_combine-2.
 static void rejected_units_run_again(void)
 {
-    lose_lock("EVAL INCR 1 a;EVAL INCR 1 lost;EVAL INCR 1 b", "1 1 1", "[1 1 1]");
+    lose_lock("EVAL INCR 1 a;EVAL INCR 1 b;EVAL INCR 1 lost", "1 1 1", "[1 1 1]");
 }
 
-// commit_order-1. The first write waits for its sync.
-static void expect_second_waits(const char *commands)
-{
-    trio_expect(B, "DEL a b", "0");
-    trio_hold_syncs(true);
-    int count = send_all(B, commands);
-    trio_pass(5);
-    trio_check(trio_stored(A, "a").count == 1, "the first script is being committed");
-    trio_check(trio_stored(A, "b").count == 0 && gr_node_stats(trio_node(A)).locks == 1,
-        "the second script's key is still locked and unchanged");
-    trio_hold_syncs(false);
-    expect_all(B, count, "1 1");
-    trio_check(grouped() == 2, "both scripts ran in one group");
-}
-
-static void writes_follow_each_other(void)
-{
-    expect_second_waits("EVAL INCR 1 a;EVAL INCR 1 b");
-}
-
-static void read_follows_write(void)
-{
-    expect_second_waits("EVAL INCR 1 a;EVAL GET 1 b");
-}
-
-// redis_gather-4.
-static void reused_key_ends_the_group(void)
+static void keys_are_written_once(void)
 {
     uint64_t before = gr_node_stats(trio_node(A)).replica_writes;
     pipeline(B, "EVAL INCR 1 a;EVAL INCR 1 a;EVAL INCR 1 b;EVAL INCR 1 a;EVAL INCR 1 b;MGET a b",
         "1 1 1 1 1 [3 2]");
-    trio_check(gr_node_stats(trio_node(A)).replica_writes == before + 4,
-        "only the first two share a write");
+    trio_check(gr_node_stats(trio_node(A)).replica_writes == before + 2, "each key has one write");
     trio_check(
         grouped() == 5 && gr_node_stats(trio_node(B)).restarts == 0, "no group is dissolved");
-}
-
-// commit_order-2. Scripts can use keys that they have not declared.
-static void undeclared_keys_alternate(void)
-{
-    const struct gr_declaration declared = {.units = 3, .is_ordered = true};
-    for (uint8_t unit = 0; unit <= declared.units; unit++) {
-        struct gr_request request = {.op = unit < declared.units ? GR_OP_UPDATE : GR_OP_COMMIT,
-            .key = key_of(unit == 1 ? "b" : "a"),
-            .transaction = {
-                .number = 1000, .time = {trio_ms()}, .unit = unit, .declared = &declared}};
-        trio_event(C, (struct gr_event){.type = GR_EVENT_REQUEST, .request = &request});
-        trio_pass(1);
-    }
-    trio_check(trio_reached(C, GR_PROBE_RESTART_ALONE) > 0, "the group is dissolved");
-    trio_expect(B, "EXISTS a b", "0");
 }
 
 static void ttl_counts_from_its_unit(void)
@@ -259,61 +211,10 @@ static void groups_that_always_dissolve(void)
     trio_check(gr_node_stats(trio_node(B)).restarts == 6, "three groups and their scripts restart");
 }
 
-// commit_order-4, redis_combine-5. Each commit takes TRIO_DELAY_MS.
-static void slow_commits_release_later_keys(void)
-{
-    enum { SCRIPTS = 40 };
-    char commands[2000] = "EVAL INCR 1 k0";
-    for (int i = 1; i < SCRIPTS; i++)
-        snprintf(commands + strlen(commands), 20, ";EVAL INCR 1 k%d", i);
-    (void)trio_replies(B, send_all(B, commands));
-    trio_delay(B, true);
-    (void)send_all(B, commands);
-    for (int ms = 0; ms < 1000 && gr_node_stats(trio_node(A)).locks <= SCRIPTS / 2; ms++)
-        trio_pass(1);
-    trio_check(
-        gr_node_stats(trio_node(A)).locks > SCRIPTS / 2, "fast commits have allowed a large group");
-    trio_expect(C, "INCR k39", "2");
-    trio_check(gr_node_stats(trio_node(A)).locks <= 2, "the next group is small");
-    trio_delay(B, false);
-    trio_check(strchr(trio_replies(B, SCRIPTS), '-') == NULL, "all scripts succeed");
-    trio_everywhere("MGET k0 k20 k39", "[2 2 3]");
-}
-
-// The next letter from `first` on whose key that node coordinates.
-static char letter_at(int node, char first)
-{
-    for (char name[2] = {first};; name[0]++) {
-        struct gr_key key = key_of(name);
-        gr_assert(name[0] <= 'z');
-        if (gr_route_coordinator(trio_node(B), &key) == node)
-            return name[0];
-    }
-}
-
-// commit_order-4. C fails while the first script waits for its sync.
-static void later_unit_loses_a_lock(void)
-{
-    trio_ring("ABC CAB", "ABC");
-    trio_mend();
-    char first = letter_at(A, 'a'), kept = letter_at(A, (char)(first + 1)),
-         lost = letter_at(C, 'a');
-    (void)trio_ask(B, "DEL %c %c %c", first, kept, lost); // An election would wait for syncs.
-    char commands[64];
-    snprintf(commands, sizeof commands, "EVAL INCR 1 %c;EVAL INCR 2 %c %c", first, kept, lost);
-    trio_hold_syncs(true);
-    int count = send_all(B, commands);
-    trio_pass(5);
-    trio_check(gr_node_stats(trio_node(C)).locks == 1, "the second script has its lock");
-    trio_cut(C);
-    trio_hold_syncs(false);
-    expect_all(B, count, "1 2");
-    trio_check(strcmp(trio_ask(B, "MGET %c %c", kept, lost), "[1 1]") == 0, "it changes both keys");
-}
-
 // group_keys-5. The SET is acknowledged by B and C, while the group's read waits at A.
 static void late_member_sees_plain_write(void)
 {
+    trio_skip_terms();
     trio_hold_lock("hot", true);
     (void)send_all(B, "MULTI;GET hot;EXEC");
     (void)send_all(B2, "MULTI;GET hot;EXEC");
@@ -333,27 +234,21 @@ int main(void)
         {"pipelined writes of one key are one write", writes_of_one_key, 2, {GR_CANARY_NONE}},
         {"pipelined blocks and scripts keep their order", blocks_and_scripts, 2, {GR_CANARY_NONE}},
         {"a long pipeline forms full groups", more_units_than_a_group, 2, {GR_CANARY_NONE}},
-        {"SET, WATCH and write_order are not combined", what_keeps_its_path, 2, {GR_CANARY_NONE}},
+        {"SET and WATCH are not combined", what_keeps_its_path, 2, {GR_CANARY_NONE}},
         {"a scan dissolves its group", barrier_dissolves, 2, {GR_CANARY_NONE}},
         {"blocks that wait for one key take turns", queued_blocks, 2,
             {GR_CANARY_GROUP_INTERLEAVES}},
         {"a closed session leaves its group", waiting_client_leaves, 2, {GR_CANARY_NONE}},
         {"a slow lock dissolves its group", slow_lock, 2, {0}},
-        {"a pipelined read gets past a lock", read_of_locked_key, 2, {0}},
+        {"a pipelined read waits for a lock, and keeps no other", read_of_locked_key, 2, {0}},
         {"each unit has its own outcome", own_outcomes, 2, {0}},
         {"a change that a written unit has seen is indeterminate", seen_change_is_not_rejected, 2,
             {0}},
         {"rejected units at the end run again", rejected_units_run_again, 2, {GR_CANARY_NONE}},
-        {"a script is written after the one before", writes_follow_each_other, 2,
-            {GR_CANARY_UNITS_OVERLAP}},
-        {"a script that reads stays behind the one before", read_follows_write, 2, {0}},
-        {"a reused key ends a group", reused_key_ends_the_group, 2, {GR_CANARY_NONE}},
-        {"alternating undeclared keys dissolve a group", undeclared_keys_alternate, 2, {0}},
+        {"a group writes each key once", keys_are_written_once, 2, {GR_CANARY_NONE}},
         {"a TTL counts from its own unit", ttl_counts_from_its_unit, 2, {GR_CANARY_NONE}},
         {"a key whose groups dissolve gets no more of them", groups_that_always_dissolve, 2,
             {GR_CANARY_NONE}},
-        {"slow commits release the later keys", slow_commits_release_later_keys, 2, {0}},
-        {"a later unit that has lost a lock runs again", later_unit_loses_a_lock, 2, {0}},
         {"a block sees a SET that precedes its joining", late_member_sees_plain_write, 2, {0}},
     };
     return trio_tell(stories, GR_COUNT(stories));

@@ -74,6 +74,8 @@ static void begin(struct trio_slowness slowness)
     trio_check(load(1000, false).missed == 0 && coordinator_at(B) == A, "A coordinates");
     trio_slow(A, slowness);
     load(SETTLE_MS, false);
+    if (slowness.bytes_in_per_s != 0) // The clients wait for A's dots, so its link fills slowly.
+        load(SETTLE_MS / 2, false);
 }
 
 // core/health-3, health-4, health-5, route-10.

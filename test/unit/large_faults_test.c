@@ -106,6 +106,7 @@ static void strips_the_context_of_a_copy(void)
 // get-6. B is ahead, shows the elements and fails before it sends their values. A and C have sent theirs.
 static void reads_without_a_lost_leader(void)
 {
+    trio_skip_terms();
     use_tiny_sizes(GR_WRITE_ELEMENTS);
     trio_expect(A, "RPUSH l 1 2 3 4 5 6", "6");
     trio_mend();

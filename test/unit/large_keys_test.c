@@ -46,6 +46,7 @@ static void increment_at_c(int members)
 // get_combine-3. B lacks the trim, and A lacks another write of the partition.
 static void trims_twice(void)
 {
+    trio_skip_terms();
     fill();
     trio_cut(B);
     trio_expect(A, "ZREMRANGEBYRANK z 0 -11", "30");
@@ -221,6 +222,7 @@ static void spares_an_outstanding_write(void)
 {
     trio_anew_with(2);
     use_tiny_sizes(GR_WRITE_ELEMENTS);
+    trio_expect(C, "GET z", "nil"); // A becomes the coordinator.
     trio_delay(C, true);
     trio_begin(C, "GR.PUT z \"\" text");
     trio_pass(1);

@@ -101,7 +101,7 @@ static void mark_ends_soon_after_a_pause(void)
     trio_check(!is_marked(A) && !is_marked(B) && !is_marked(C), "no node is marked");
 }
 
-// update-1. The first write reaches A and C, and the SET reaches B and C.
+// put_dot-2. The first write reaches A and C, and the SET reaches B and C.
 static void set_replaces_missed_write(void)
 {
     trio_link(A, B, false);
@@ -129,7 +129,7 @@ static void ring_changes_during_an_outage(void)
     trio_check(gr_node_complete(trio_node(A), 0).ns == 0, "the replication lag stays unknown");
 }
 
-// update-1. A host begins as many requests as half of calls_max.
+// put_dot-2. A host begins as many requests as half of calls_max.
 static void read_before_set_needs_no_room(void)
 {
     trio_config(B)->calls_max = 8;

@@ -148,6 +148,7 @@ unit_tests = [
     ['lost_message', trio_dep],
     ['marks', trio_dep],
     ['order', trio_dep],
+    ['plain_order', trio_dep],
     ['recount', trio_dep],
     ['paused', trio_dep],
     ['strict', trio_dep],

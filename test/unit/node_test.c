@@ -20,18 +20,6 @@ static const struct gr_result *some_result(struct world *world, enum gr_err err)
     return result;
 }
 
-// reset-1.
-static void report_share(struct world *world, uint16_t peer, uint64_t call)
-{
-    struct gr_sibling share = {.dot = {{103, 1}, 1},
-        .origin.time = GR_HYBRID_FIRST,
-        .share = true,
-        .value = gr_share_write(&world->arena, &(struct gr_share){.sum = GR_NUMBER_ONE})};
-    struct gr_message report = {
-        .type = GR_MSG_STATE, .id = call, .state.record = {.sibling = &share, .count = 1}};
-    say(world, peer, &report);
-}
-
 static struct gr_message answer_match(struct world *world, const struct pending *p)
 {
     struct gr_message m = {.type = GR_MSG_MATCHED, .id = p->ticket, .matched.bits = UINT64_MAX};
@@ -77,8 +65,6 @@ static void answer_peer(struct world *world, struct pending *p)
         m.result = some_result(world, m.status);
         break;
     case GR_MSG_DELTA:
-        if (!world->calm && chance(world, 20))
-            report_share(world, p->peer, m.id);
         m.type = GR_MSG_ACK;
         m.ack.durable = world->calm || chance(world, 800);
         break;
@@ -454,7 +440,9 @@ static enum gr_probe first_unreached(const struct gr_probes *reached)
     while (p < GR_PROBE_COUNT &&
            (reached->reached[p] > 0 || (p >= GR_PROBE_RING_ADOPTED && p <= GR_PROBE_HINT_OWN) ||
                p == GR_PROBE_CLAIM_DECLINED || // its peers send no claims
-               p == GR_PROBE_PUT_DEFERRED ||   // nor stay slow for seconds
+               p == GR_PROBE_RESERVATION_EXPIRED ||
+               p == GR_PROBE_RUN_RETRACTED || // nor ask for ordered dots
+               p == GR_PROBE_PUT_DEFERRED ||  // nor stay slow for seconds
                p == GR_PROBE_SCAN_ELEMENTS || p == GR_PROBE_WHOLE_STATE || // need collections
                (p >= GR_PROBE_PAGE_STEP &&
                    p <= GR_PROBE_SECTION_RESOLVED))) // this world has only strings

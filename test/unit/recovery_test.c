@@ -554,7 +554,7 @@ static void update_during_join(void)
     uint64_t joins = trio_sent(GR_MSG_JOIN);
     for (int ms = 0; ms < WAIT_MS_MAX && trio_sent(GR_MSG_JOIN) == joins; ms++)
         trio_pass(1);
-    trio_props("default", "w", "1"); // R + W <= N, so no read delays the SET (update-1)
+    trio_props("default", "w", "1"); // R + W <= N, so no read delays the SET (put_dot-2)
     trio_add_prop("default", "r", "1");
     trio_expect(A, "SET {a}0 new", "OK");
     (void)recover(C, C);

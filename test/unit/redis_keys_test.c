@@ -45,10 +45,13 @@ static void requests(void **state)
     host_answer(&host, request);
     expect("$-1\r\n");
     say("SET a b KEEPTTL\r\n");
-    assert_true(host_take(&host)->keep_ttl);
+    request = host_take(&host);
+    assert_true(request->keep_ttl);
+    host_answer(&host, request);
     say("GETEX k PERSIST\r\n");
     request = host_take(&host);
     assert_true(request->persist && request->verb == GR_VERB_GETEX && request->expires.ms == 0);
+    host_answer(&host, request);
     say("GETEX l\r\n");
     assert_int_equal(host_take(&host)->op, GR_OP_GET);
 }
@@ -142,7 +145,7 @@ static void many(void **state)
     ask("MGET", "-ERR wrong number of arguments for 'mget' command\r\n");
 }
 
-// More keys than calls at once: the words are kept when the input is gone.
+// All writes of an MSET are requested at once. Its words are kept when the input is gone.
 static void very_many(void **state)
 {
     (void)state;
@@ -154,7 +157,7 @@ static void very_many(void **state)
     gr_redis_print(&text, "\r\n");
     gr_redis_input(host.session, gr_writer_bytes(&text));
     memset(text.data, 'x', text.size);
-    assert_int_equal(host_waiting(&host), GR_REDIS_CALLS_MAX);
+    assert_int_equal(host_waiting(&host), 900);
     host_answer_all(&host);
     expect("+OK\r\n");
     ask("DBSIZE", ":900\r\n");

@@ -121,11 +121,11 @@ static void failed_transaction_publishes_nothing(void **state)
 static void message_waits_for_the_reply_of_a_split_block(void **state)
 {
     (void)state;
-    say("HELLO 3\r\nSUBSCRIBE c\r\nMULTI\r\nPUBLISH c 1\r\nWAIT 0 0\r\nGET a\r\n");
+    say("HELLO 3\r\nSUBSCRIBE c\r\nMULTI\r\nPUBLISH c 1\r\nACL LOG RESET\r\nGET a\r\n");
     expect_part("+QUEUED");
     say("EXEC\r\n");
     assert_int_equal(deliver("c", gr_bytes_text("2")), 1);
-    expect("*3\r\n:1\r\n:2\r\n");
+    expect("*3\r\n:1\r\n+OK\r\n");
     host_answer_all(&host);
     expect("_\r\n" MESSAGE(">", "1") MESSAGE(">", "2"));
 }

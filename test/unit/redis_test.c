@@ -49,9 +49,8 @@ static void company(void **state)
 {
     (void)state;
     say("GET a\r\nAPPEND b x\r\n");
-    const struct gr_request *get = host_take(&host), *append = host_take(&host);
-    host_answer(&host, append);
-    refuse(get, GR_ERR_READ_QUORUM, 1, 2);
+    refuse(host_take(&host), GR_ERR_READ_QUORUM, 1, 2);
+    host_answer(&host, host_take(&host));
     expect("-NOTDONE 1 of R=2 replicas answered within 500 ms\r\n:1\r\n");
     // What is behind it may not even be whole yet, and what was before it may be answered.
     say("GET a\r\nAPPEND");
@@ -71,6 +70,7 @@ static void company_of_open_writes(void **state)
     say("GET a\r\nGR.PUT a '' v\r\nGET b\r\n");
     host_answer(&host, host_take(&host));
     const struct gr_request *put = host_take(&host);
+    assert_true(gr_redis_ordered(host.session, put->ticket));
     refuse(host_take(&host), GR_ERR_BUSY, 0, 0);
     refuse(put, GR_ERR_WRITE_QUORUM, 1, 2);
     expect("$-1\r\n-INCOMPLETE write reached 1 of W=2 replicas; it may still take effect\r\n"
@@ -101,18 +101,21 @@ static void first_words(void **state)
     expect(
         "-INCOMPLETE 0 of 2 keys were processed; another operation failed: write reached 1 of W=2 replicas; "
         "it may still take effect\r\n");
-    // A key that was not there leaves nothing behind.
-    say("DEL none b\r\n");
+    // A DEL of several keys is a transaction.
+    ask("SET d 1", "+OK\r\n");
+    say("DEL d b\r\n");
     host_answer(&host, host_take(&host));
     refuse(host_take(&host), GR_ERR_BUSY, 0, 0);
-    expect(
-        "-BUSY the node is overloaded; nothing was done, try again; 1 of 2 keys were processed\r\n");
+    const struct gr_request *end = host_take(&host);
+    assert_int_equal(end->op, GR_OP_ABORT);
+    host_answer(&host, end);
+    expect("-BUSY the node is overloaded; nothing was done, try again\r\n");
     // A RENAME writes no copy if its delete is rejected.
     say("RENAME a c\r\n");
     host_answer(&host, host_take(&host));
     host_answer(&host, host_take(&host));
     refuse(host_take(&host), GR_ERR_QUORUM, 0, 0);
-    const struct gr_request *end = host_take(&host);
+    end = host_take(&host);
     assert_int_equal(end->op, GR_OP_ABORT);
     host_answer(&host, end);
     expect("-TRYAGAIN too few nodes are up; nothing was done\r\n");
@@ -408,20 +411,20 @@ static void order(void **state)
 {
     (void)state;
     ask("MSET a 1 b 2 c 3", "+OK\r\n");
-    say("GET a\r\nGET b\r\nPING\r\nFOO\r\nGET c\r\n");
+    say("GET a\r\nGET b\r\nGET c\r\nPING\r\nFOO\r\n");
     assert_int_equal(host_waiting(&host), 3);
     const struct gr_request *a = host_take(&host), *b = host_take(&host), *c = host_take(&host);
     host_answer(&host, c);
     host_answer(&host, b);
     expect("");
     host_answer(&host, a);
-    expect("$1\r\n1\r\n$1\r\n2\r\n+PONG\r\n"
-           "-ERR unknown command 'FOO', with args beginning with: \r\n$1\r\n3\r\n");
+    expect("$1\r\n1\r\n$1\r\n2\r\n$1\r\n3\r\n+PONG\r\n"
+           "-ERR unknown command 'FOO', with args beginning with: \r\n");
     host_answer(&host, a); // a second result is nobody's
     expect("");
 }
 
-// A command waits for one under way that touches its key, if either writes; a barrier for all.
+// redis_order-1. Reads and writes take turns, and a barrier waits for all.
 static void conflicts(void **state)
 {
     (void)state;
@@ -436,7 +439,7 @@ static void conflicts(void **state)
     host_answer(&host, host_take(&host));
     assert_int_equal(host_waiting(&host), 1);
     host_answer(&host, host_take(&host));
-    assert_int_equal(host_waiting(&host), 3);
+    assert_int_equal(host_waiting(&host), 2);
     host_answer_all(&host);
     expect("$1\r\n1\r\n$1\r\n1\r\n+OK\r\n$-1\r\n");
     say("GET a\r\nDBSIZE\r\nGET a\r\n");
@@ -465,11 +468,10 @@ static void parked_time(void **state)
 static void window(void **state)
 {
     (void)state;
-    for (int i = 0; i < GR_REDIS_WINDOW + 20; i++) {
-        char line[32];
-        snprintf(line, sizeof line, "SET k%d v\r\n", i);
-        say(line);
-    }
+    char lines[32 * (GR_REDIS_WINDOW + 20)];
+    for (int i = 0, size = 0; i < GR_REDIS_WINDOW + 20; i++)
+        size += snprintf(lines + size, 32, "SET k%d v\r\n", i);
+    say(lines);
     assert_int_equal(host_waiting(&host), GR_REDIS_WINDOW);
     assert_true(gr_redis_wants_input(host.session));
     struct gr_writer noise;
@@ -497,18 +499,18 @@ static void full_output(void **state)
     host_connect(&host, &config);
     ask("SET a 0123456789012345678901234567890123456789012345678901234567890123456789", "+OK\r\n");
     for (int i = 0; i < 100; i++)
-        say("GETEX a\r\n");
+        say("GETEX a PERSIST\r\nPING\r\n"); // Consecutive writes would form a group.
     host_answer_all(&host);
     size_t size = gr_redis_output(host.session)->size;
     assert_true(size >= 1000 && size < 2000);
-    size_t replies = 0;
+    size_t bytes = 0;
     while (gr_redis_output(host.session)->size > 0) {
-        replies += gr_redis_output(host.session)->size / 77;
+        bytes += gr_redis_output(host.session)->size;
         gr_writer_clear(gr_redis_output(host.session));
         gr_redis_flushed(host.session);
         host_answer_all(&host);
     }
-    assert_int_equal(replies, 100);
+    assert_int_equal(bytes, 100 * (77 + 7));
     say("MGET");
     for (int i = 0; i < 30; i++)
         say(" a");
@@ -569,8 +571,8 @@ static void protocol_errors(void **state)
     say("GET a\r\n*1\r\n$x\r\nPING\r\n");
     expect("");
     assert_false(gr_redis_closing(host.session));
-    assert_false(gr_redis_wants_input(host.session));
     host_answer_all(&host);
+    assert_false(gr_redis_wants_input(host.session));
     expect("$-1\r\n-ERR Protocol error: invalid bulk length\r\n");
     assert_true(gr_redis_closing(host.session));
     struct gr_redis_config config = {.id = 6, .address = "a", .local = "b"};

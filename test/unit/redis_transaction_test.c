@@ -85,16 +85,15 @@ static void failed_commit_is_one_error(void **state)
     expect_errors("-INCOMPLETE ", 1);
 }
 
-static void later_part_fails(void **state)
+static void wait_does_not_split(void **state)
 {
     (void)state;
     ask("MULTI\r\nWAIT 0 0\r\nSET a 1\r\nGET b", "+OK\r\n+QUEUED\r\n+QUEUED\r\n+QUEUED\r\n");
     say("EXEC\r\n");
-    expect("*3\r\n:2\r\n");
     host_answer(&host, take(GR_OP_UPDATE));
     host_answer(&host, take(GR_OP_GET));
     abort_with(take(GR_OP_COMMIT), GR_INDETERMINATE, GR_ERR_NO_REPLY);
-    expect_errors("-INCOMPLETE ", 2);
+    expect_errors("-INCOMPLETE ", 1);
 }
 
 static void ttl_counts_from_the_start(void **state)
@@ -108,23 +107,17 @@ static void ttl_counts_from_the_start(void **state)
     assert_int_equal(take(GR_OP_UPDATE)->expires.ms, start + 100);
 }
 
-static void write_order(void **state)
+static void source_is_deleted_last(void **state)
 {
     (void)state;
-    host.ordered = true;
-    say("SET a 1\r\nGET c\r\nSET b 1\r\n");
-    assert_int_equal(host_waiting(&host), 2);
-    host_answer(&host, take(GR_OP_UPDATE));
-    assert_int_equal(host_waiting(&host), 2);
-    host_answer_all(&host);
-    expect("+OK\r\n$-1\r\n+OK\r\n");
+    ask("SET a 1", "+OK\r\n");
     say("RENAME a c\r\n");
     host_answer(&host, take(GR_OP_GET));
     host_answer(&host, take(GR_OP_UPDATE));
     const struct gr_request *source = take(GR_OP_UPDATE);
     assert_true(source->last);
     host_answer(&host, source);
-    assert_true(take(GR_OP_COMMIT)->ordered);
+    (void)take(GR_OP_COMMIT);
 }
 
 // Starts a script that deletes 40 keys, and answers the calls that precede the first prefetch.
@@ -224,9 +217,9 @@ int main(void)
         REDIS_TEST(time_never_falls),
         REDIS_TEST(restarts_end),
         REDIS_TEST(failed_commit_is_one_error),
-        REDIS_TEST(later_part_fails),
+        REDIS_TEST(wait_does_not_split),
         REDIS_TEST(ttl_counts_from_the_start),
-        REDIS_TEST(write_order),
+        REDIS_TEST(source_is_deleted_last),
         REDIS_TEST(prefetch_doubles),
         REDIS_TEST(prefetch_errors_are_ignored),
         REDIS_TEST(prefetch_respects_key_patterns),

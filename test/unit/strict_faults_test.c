@@ -54,6 +54,9 @@ static void completes_a_chosen_write(void)
     trio_cut(A);
     trio_drop(GR_MSG_DELTA, false);
     trio_link(B, C, true);
+    trio_drop(GR_MSG_BALLOT, true);
+    trio_expect(B, "GET k", "-TRYAGAIN");
+    trio_drop(GR_MSG_BALLOT, false);
     trio_expect(B, "GET k", "2");
 }
 

@@ -487,7 +487,7 @@ static void awaits_a_majority_beside_a_hint(void)
     trio_check(gr_actor_is_strict(gr_record_winner(&stored)->dot.actor), "the block is agreed");
 }
 
-// put-8. The votes of B are lost, and it gives no dots.
+// put_dot-1. The votes of B are lost, and it gives no dots.
 static void passes_a_write_that_lacks_its_majority(void)
 {
     trio_anew_with(2);

@@ -174,7 +174,7 @@ static void counts_a_token_once(void)
     trio_pass(HALF_DELAY_MS);
     trio_cut(A);
     trio_drop(GR_MSG_VOTE, false);
-    trio_expect(B, "GET k", "nil");
+    trio_check(trio_stored(B, "k").count == 0, "the increment has not been applied");
     trio_expect(B, "INCR k", "6");
     trio_expect(B, command, "6");
     trio_expect(A, "", "-INCOMPLETE");

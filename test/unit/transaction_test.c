@@ -73,7 +73,7 @@ static void disconnect(void)
 static void scan_sees_earlier_writes(void)
 {
     queue(B, "SET a 1;KEYS *;INCR a;WAIT 0 0;GET a");
-    trio_expect(B, "EXEC", "[OK [a] 2 1 2]");
+    trio_expect(B, "EXEC", "[OK [a] 2 2 2]");
 }
 
 static void moves(void)
@@ -213,7 +213,7 @@ int main(void)
         {"concurrent SETNX has one winner under claims", one_winner_under_claims, 2,
             {GR_CANARY_ANY_COORDINATOR, GR_CANARY_OWN_REPLICA_IGNORED}},
         {"an increment behind a lock on another node is refused", increment_behind_a_lock, 2, {0}},
-        {"only one of two watched blocks commits", watch, 2, {GR_CANARY_ANY_COORDINATOR}},
+        {"only one of two watched blocks commits", watch, 2, {GR_CANARY_NONE}},
         {"blocks with opposite lock orders both commit", deadlock, 2, {GR_CANARY_ALWAYS_WAIT}},
         {"a disconnect aborts a block and releases its locks", disconnect, 2, {GR_CANARY_NONE}},
         {"a scan sees earlier writes", scan_sees_earlier_writes, 2, {GR_CANARY_NONE}},

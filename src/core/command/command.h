@@ -44,6 +44,7 @@ struct gr_decision {
     struct gr_wall now;           // for expiry
     struct gr_pen pen;
     struct gr_dot dot, share; // provisional: of the change, and of a share that it opens
+    uint64_t version;         // only for a mark: as in struct gr_lock_grant
     bool conditional;         // the change follows from an earlier read of the key
     bool defers_limit;        // the size limit of a collection is left to the caller
     bool replicas_differ;     // only for a removal (decide-7)

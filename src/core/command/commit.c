@@ -7,8 +7,7 @@
 //   commit-1  A round begins only when all locks have been granted. No lock is released earlier.
 //   commit-2  A round succeeds if all its writes reach W. If it fails and the transaction has certainly
 //       written nothing, the transaction is rejected. Otherwise its outcome is INDETERMINATE.
-//   commit-3  After a failure the other keys are still written, unless nothing has been written yet
-//       or the keys are ordered.
+//   commit-3  After a failure the other keys are still written, unless nothing has been written yet.
 //   commit-4  A releasing round also visits the keys that did not change, so that the transaction's
 //       reply follows the writes that it has read (lock-4). A transaction without writes restarts
 //       if it has lost such a lock.
@@ -36,7 +35,7 @@ enum {
 // commit-6.
 static void move_sources_last(struct gr_transaction *tx)
 {
-    struct gr_list_node *link = tx->ordered ? NULL : tx->dirty.first;
+    struct gr_list_node *link = tx->dirty.first;
     for (uint32_t left = tx->dirty.count; link != NULL && left > 0; left--) {
         struct gr_used_key *key = GR_CONTAINER(link, struct gr_used_key, in_dirty);
         link = link->after;
@@ -148,7 +147,7 @@ static void send_part(
     command.counts = key->counts;
     command.time_us = gr_transaction_time(node);
     command.degraded = key->is_degraded;
-    command.keeps_lock = tx->round == GR_ROUND_KEEP;
+    command.keeps_lock = tx->round == GR_ROUND_KEEP || key->guards_scans;
     command.confirms = tx->phase == GR_PHASE_CONFIRMS && node->config.spoken >= GR_SPOKEN_TERMS;
     command.request.id = key->id;
     command.request.ticket = key->write = key->in_dirty.in ? gr_commit_add_write(node, tx) : 0;
@@ -173,7 +172,7 @@ static void send_part(
 // commit_parts-1. The key is sent with its other parts. Protocol 8 expects every strict key as a part.
 static void send_key(struct gr_node *node, struct gr_transaction *tx, struct gr_used_key *key)
 {
-    gr_assert(tx->error.err == GR_OK || (tx->wrote && !tx->ordered)); // commit-3
+    gr_assert(tx->error.err == GR_OK || tx->wrote); // commit-3
     gr_assert(key->in_dirty.in || key->confirms ||
               (key->locked && tx->round == GR_ROUND_RELEASE)); // commit-4
     if (tx->phase == GR_PHASE_CONFIRMS && (key->last_part == NULL || key->only_confirms)) {
@@ -214,7 +213,7 @@ static struct gr_used_key *next_key(const struct gr_node *node, struct gr_transa
 {
     bool failed = tx->error.err != GR_OK;
     if (tx->in_flight >= WINDOW || tx->bytes_in_flight >= WINDOW_BYTES ||
-        (failed && (tx->ordered || !tx->wrote))) // commit-3
+        (failed && !tx->wrote)) // commit-3
         return NULL;
     struct gr_used_key *confirmed = tx->phase == GR_PHASE_CONFIRMS ? next_to_confirm(tx) : NULL;
     if (tx->phase == GR_PHASE_CONFIRMS)
@@ -223,16 +222,14 @@ static struct gr_used_key *next_key(const struct gr_node *node, struct gr_transa
         struct gr_used_key *key = GR_CONTAINER(tx->dirty.first, struct gr_used_key, in_dirty);
         bool waits =
             key->last && tx->phase == GR_PHASE_WRITES && GR_RULE(node, SOURCE_FIRST); // commit-6
-        if ((tx->ordered || waits) && (tx->in_flight > 0 || failed))
+        if (waits && (tx->in_flight > 0 || failed))
             return NULL;
         tx->phase = waits ? GR_PHASE_WRITES_LAST : tx->phase;
-        return !tx->has_stages || gr_commit_order_admits(node, tx, key) ? key : NULL;
+        return key;
     }
-    if (tx->has_stages && !gr_commit_order_admits(node, tx, NULL))
-        return NULL;
     while (tx->round == GR_ROUND_RELEASE && !failed && tx->next_key < tx->key_count) { // commit-4
         struct gr_used_key *key = tx->key[tx->next_key++];
-        if (key->locked)
+        if (key->locked && !key->guards_scans)
             return key;
     }
     return NULL;
@@ -295,9 +292,8 @@ static bool is_unwritten(const struct gr_used_key *key)
 struct gr_unit_outcomes gr_commit_outcomes(
     const struct gr_node *node, const struct gr_transaction *tx)
 {
-    gr_assert(tx->units > 0 && tx->in_flight == 0 && tx->wrote);          // commit-8
-    uint64_t failed = tx->has_stages ? ~(uint64_t)1 << tx->sent_unit : 0; // commit_order-3
-    uint64_t visible = 0;
+    gr_assert(tx->units > 0 && tx->in_flight == 0 && tx->wrote); // commit-8
+    uint64_t failed = 0, visible = 0;
     struct gr_acks least = {node->ring->n, node->ring->n};
     for (uint32_t i = 0; i < tx->key_count; i++) {
         const struct gr_used_key *key = tx->key[i];

@@ -3,8 +3,8 @@
 //   commit_parts-1  Each key that an agreed transaction has locked in a partition is one part, also a key that it has
 //       only read. The parts are sent together, and the coordinator waits for all of them. Their locks must all be from
 //       the present term. Their writes go into one proposal, and share its outcome.
-//   commit_parts-2  If the commit is ordered, only consecutive writes share a proposal. The replicas get them in that
-//       order (delivery-1). A group shares a commit of strict keys only if they are all in one proposal.
+//   commit_parts-2  The replicas get the source of a move after the other writes of its proposal (delivery-1, commit-6).
+//       A group shares a commit of strict keys only if they are all in one proposal.
 //   commit_parts-3  Changes that are too large for one proposal are written key by key, after a round. With strict
 //       keys the commit is refused before any key is sent. So is that of a group, whose units then run alone.
 //   commit_parts-4  A partition that a transaction has only read confirms its term with a round, before any write is
@@ -56,9 +56,8 @@ struct gr_wall gr_parts_time_of_due(
 
 // What the transaction has in one partition.
 struct locked_partition {
-    struct gr_used_key *first;  // NULL: the slot is free
-    struct gr_used_key *oldest; // the first part of the first proposal,
-    struct gr_used_key *latest; // and of the latest one
+    struct gr_used_key *first; // NULL: the slot is free
+    struct gr_used_key *parts; // the first one of its proposal
     uint32_t partition, keys, agreed;
     size_t weight, value_bytes;
     bool has_strict, has_changes;
@@ -122,23 +121,15 @@ static void link_part(struct gr_used_key **first, struct gr_used_key *key)
 static void link_changes(
     const struct gr_node *node, struct gr_transaction *tx, const struct plan *plan)
 {
-    bool is_ordered = tx->ordered || tx->has_stages;
-    const struct locked_partition *before = NULL;
     for (struct gr_list_node *at = tx->dirty.first; at != NULL; at = at->after) {
         struct gr_used_key *key = GR_CONTAINER(at, struct gr_used_key, in_dirty);
         struct locked_partition *locked = is_agreed(tx, key) ? find(node, plan, key) : NULL;
         if (locked != NULL && locked->agreed > 0) {
-            if (is_ordered && locked != before && !locked->has_strict)
-                locked->latest = NULL;
             const struct gr_used_key *previous =
-                locked->latest != NULL ? locked->latest->last_part : NULL;
-            key->follows =
-                previous != NULL && (tx->ordered || (key->last && !previous->last) ||
-                                        (tx->has_stages && gr_commit_order_differs(previous, key)));
-            link_part(&locked->latest, key);
-            locked->oldest = locked->oldest != NULL ? locked->oldest : key;
+                locked->parts != NULL ? locked->parts->last_part : NULL;
+            key->follows = previous != NULL && key->last && !previous->last;
+            link_part(&locked->parts, key);
         }
-        before = locked;
     }
 }
 
@@ -171,15 +162,13 @@ enum gr_err gr_parts_plan(struct gr_node *node, struct gr_transaction *tx)
         locked->first->only_confirms = locked->has_changes;
     }
     link_changes(node, tx, &plan);
-    bool keeps_locks = tx->has_stages && tx->dirty.count > 0; // commit_order-1
     for (uint32_t i = 0; i < tx->key_count; i++) {
         struct gr_used_key *key = tx->key[i];
         struct locked_partition *locked =
             has_term(key) && !key->in_dirty.in ? find(node, &plan, key) : NULL;
         if (locked != NULL &&
-            (locked->oldest != NULL ||
-                (!locked->has_changes && locked->first->confirms && !keeps_locks)))
-            link_part(&locked->oldest, key);
+            (locked->parts != NULL || (!locked->has_changes && locked->first->confirms)))
+            link_part(&locked->parts, key);
     }
     return GR_OK;
 }

@@ -351,16 +351,27 @@ static enum gr_err purge(struct gr_node *node, struct gr_decision *d, gr_hybrid 
 
 // ---- all verbs -------------------------------------------------------------------------------
 
-static uint64_t mark_of(const struct gr_result *read)
+// A string shows all its changes. Those of an absent key and of a collection can cancel out (changes-3).
+static uint64_t mark_of(const struct gr_node *node, const struct gr_decision *d)
 {
-    uint64_t mark = gr_folder_census(read->merged).digest;
+    const struct gr_result *read = &d->read;
+    bool uses_version = read->value.type != GR_TYPE_STRING && GR_RULE(node, WATCH_FORGETS);
+    uint64_t mark = uses_version ? d->version : 0;
+    if (read->value.type == GR_TYPE_NONE)
+        return mark & ~UINT64_C(1);
+    mark += gr_folder_census(read->merged).digest;
     for (uint32_t i = 0; i < read->record.count; i++) {
         const struct gr_sibling *at = &read->record.sibling[i];
         uint64_t write[] = {
             at->origin.time, at->origin.id.run, at->origin.id.number, (uint64_t)at->expires.ms};
         mark += gr_hash64(at->value, gr_hash64(gr_bytes(write, sizeof write), 0));
     }
-    return read->value.type == GR_TYPE_NONE ? 0 : mark | 1;
+    for (uint32_t i = 0; i < read->merged->count && d->version != 0; i++) {
+        const struct gr_sibling *at = &read->merged->sibling[i];
+        if (!at->share || gr_share_counts(at))
+            mark += 2 * GR_MAX(at->origin.time, at->touch);
+    }
+    return mark | 1;
 }
 
 static enum gr_err update(struct gr_node *node, struct gr_decision *d)
@@ -373,7 +384,7 @@ static enum gr_err update(struct gr_node *node, struct gr_decision *d)
         origin.id.number |= GR_ORIGIN_OWNERLESS; // value-1
     switch (request->verb) {
     case GR_VERB_MARK:
-        d->result.integer = (int64_t)mark_of(&d->read);
+        d->result.integer = (int64_t)mark_of(node, d);
         return GR_OK;
     case GR_VERB_LOCK:
     case GR_VERB_LOAD:

@@ -1,41 +1,28 @@
 // Directs client requests and the commands of peers to the code that handles them.
 //
-//   dispatch-1  A plain write and a read are coordinated by the node that receives them. Every other
+//   dispatch-1  The node that receives a plain write or a read sends it to the replicas itself. Every other
 //       update is a command, or a transaction if it has an idempotency token.
-//   dispatch-2  A plain write that meets a paged key becomes a command, which clears that key.
 //
 // Owns: nothing.
 #include "core/command/command.h"
 
-// dispatch-2.
-static void as_command(struct gr_node *node, const struct gr_put *put)
-{
-    struct gr_request request = gr_update_request(node, put);
-    gr_solo_route(node, &put->call.asker, &request);
-}
-
-static void start_update(
-    struct gr_node *node, const struct gr_asker *asker, const struct gr_request *request)
-{
-    if (gr_update_is_plain(request)) // dispatch-1
-        gr_update_start(node, asker, request, as_command);
-    else
-        gr_solo_route(node, asker, request);
-}
-
+// A PUT, or a SET without a condition.
 static void start_put(
     struct gr_node *node, const struct gr_asker *asker, const struct gr_request *request)
 {
-    struct gr_write write = gr_update_write(node, request);
+    struct gr_write write = gr_put_write(node, request);
     write.origin.time = gr_node_hybrid(node, 0);
     write.expires = request->expires;
     write.ttl_from = request->ttl_from;
     write.default_ttl_s = request->default_ttl_s;
-    write.remove = request->remove;
-    write.exact = true;
+    write.run = request->run;
+    write.exact = request->op == GR_OP_PUT;
+    write.plain = !write.exact;
+    write.remove = write.exact && request->remove;
+    write.as_command = write.plain ? gr_solo_route : NULL;
     write.value = request->value;
     write.has_metadata = request->has_metadata;
-    write.context = request->context;
+    write.context = write.exact ? request->context : GR_CONTEXT_NOTHING;
     gr_held_put_start(node, asker, &request->key, &write,
         asker->timed ? request->timeout : node->config.write_timeout);
 }
@@ -48,6 +35,7 @@ static void start_get(
         .pr = request->pr,
         .explain = request->op == GR_OP_EXPLAIN,
         .is_strict = request->transaction.is_strict,
+        .is_ordered = gr_request_is_ordered(request),
         .scope = request->scope,
         .counted = request->scope.count == 0,
         .bare = request->describes && request->freshness == GR_FRESH_QUORUM,
@@ -86,7 +74,7 @@ void gr_request_start(struct gr_node *node, const struct gr_request *request)
         start_put(node, &asker, request);
         break;
     case GR_OP_UPDATE:
-        start_update(node, &asker, request);
+        (gr_update_is_plain(request) ? start_put : gr_solo_route)(node, &asker, request);
         break;
     case GR_OP_SCAN:
         gr_keys_start(node, &asker, request);

@@ -167,7 +167,7 @@ static enum gr_turn take_strict_turn(struct gr_node *node, struct gr_task *task,
         struct gr_value value = gr_value_of(&node->scratch, seen, node->wall);
         needs_all = !gr_value_suffices(seen, &value);
     }
-    bool needs_key = turn->has_expired && op->passes_locks && gr_latch_is_taken(op->latch);
+    bool needs_key = turn->has_expired && op->passes_locks && gr_latch_is_locked(op->latch);
     task->reads_whole |= needs_all;
     task->waits_for_key |= needs_key;
     if (!op->passes_locks || turn->has_expired)

@@ -92,6 +92,15 @@ static bool is_agreed(
                gr_mode_wants_majority(node, command->mode, &command->request));
 }
 
+// changes-3.
+static uint64_t version_of(
+    const struct gr_node *node, const struct gr_task *task, const struct gr_task_turn *turn)
+{
+    return turn->op != NULL && node->config.spoken >= GR_SPOKEN_ORDER
+               ? gr_changes_version(node, gr_task_key(task))
+               : 0;
+}
+
 static void decide(struct gr_node *node, const struct gr_task *task,
     const struct gr_task_turn *turn, struct gr_decision *ret)
 {
@@ -105,6 +114,10 @@ static void decide(struct gr_node *node, const struct gr_task *task,
         .is_blind = task->read.is_ownerless && !gr_record_replaces_key(&turn->seen),
         .dot = gr_draft_dot(1),
         .share = gr_draft_share_dot(turn->pen.actor, 1)};
+    if (ret->request->verb == GR_VERB_MARK && turn->op != NULL) {
+        gr_changes_watch(node, gr_task_key(task));
+        ret->version = version_of(node, task, turn);
+    }
     (gr_task_is_strict(task) ? gr_strict_decide : gr_decide)(node, ret);
     if (task->read.is_degraded || task->read.is_ownerless)
         gr_degraded_check(node, ret);
@@ -179,6 +192,7 @@ bool gr_task_take_lock(struct gr_node *node, struct gr_task *task, struct gr_key
         gr_locks_release(node, &op->key, &task->owner); // of a request that was given up
     if (gr_lock_of(op->latch, &task->owner) == NULL)
         gr_locks_grant(node, op->latch, &task->owner, !task->command.local, task->term);
+    op->latch->lock->only_reads = task->command.only_reads;
     task->has_taken_lock = true;
     return true;
 }
@@ -193,7 +207,10 @@ void gr_task_grant(struct gr_node *node, struct gr_task *task, const struct gr_t
         .is_confirmed = task->read.is_confirmed || gr_task_is_strict(task),
         .lacks_owners = task->read.lacks_owners,
         .is_ownerless = task->read.is_ownerless};
-    if (gr_task_is_confirmed(task)) // locks-2
+    grant.version = version_of(node, task, turn);
+    if (grant.version != 0 && task->command.peeks && !gr_latch_is_locked(turn->op->latch))
+        grant.age_us = gr_changes_age_us(node, gr_task_key(task)); // strict_request-2
+    if (gr_task_is_confirmed(task))                                // locks-2
         grant.term = gr_task_grant_term(task, lock);
     struct gr_result result = {.grant = &grant,
         .replicas_differ = task->replicas_differ,

@@ -164,7 +164,7 @@ bool gr_task_merge(struct gr_node *node, struct gr_task *task, struct gr_term *t
 {
     const struct gr_command *command = &task->command;
     struct gr_asker asker = begin_put(node, task);
-    struct gr_write write = gr_update_write(node, &command->request);
+    struct gr_write write = gr_put_write(node, &command->request);
     write.draft = *draft;
     write.is_cold = task->is_cold;
     write.degraded = task->read.is_degraded || command->degraded;
@@ -271,7 +271,7 @@ static void on_confirmed(struct gr_node *node, struct gr_strict_wait *wait, enum
     }
     if (task->extra != NULL) { // execute_reply-4
         struct gr_asker asker = begin_put(node, task);
-        struct gr_write quorums = gr_update_write(node, &task->command.request);
+        struct gr_write quorums = gr_put_write(node, &task->command.request);
         gr_put_send(node, &asker, gr_task_key(task), &quorums,
             &(struct gr_dot){GR_STRICT_ACTOR, task->extra->number}, &task->extra->delta,
             task->call.timeout);

@@ -10,14 +10,11 @@
 //   group-3  No commit is answered before the group's. Each unit gets its own outcome (commit-8), and all
 //       get the later acknowledgements.
 //   group-4  A group handles only the common case. It is dissolved without a write if an attempt aborts,
-//       must commit early or in order, or exceeds a size limit, and if a key lacks its read quorum or a
+//       must commit early, or exceeds a size limit, and if a key lacks its read quorum or a
 //       fit coordinator. Attempts that have had their turn restart alone.
 //   group-5  Once it has had a lock, it is also dissolved if its other locks or one unit take read_timeout.
 //       The same applies to the first lock of pipelined units, because those can be plain reads and writes.
 //   group-6  No turn begins after a share of that time. The remaining attempts form the next group.
-//   group-7  If an attempt with ordered units uses several keys, the group commits unit by unit
-//       (commit_order.c), or is dissolved. That takes longer, so such an attempt gets a group of its own
-//       if it declares several keys.
 //
 // Owns: the attempts and their waiting requests, in the call's arena. Limits: GR_GROUP_UNITS_MAX, memory_max.
 #include "core/command/group.h"
@@ -37,8 +34,6 @@ struct attempt {
     struct gr_transaction_tag tag;
     uint8_t first_unit, units;
     bool has_run;
-    bool is_ordered;         // group-7
-    uint64_t first_key;      // its hash
     struct gr_list requests; // they wait for its turn; a commit waits for the group's
 };
 
@@ -152,11 +147,6 @@ static void on_acked(
 
 static void commit(struct gr_node *node, struct gr_tx_group *group)
 {
-    struct gr_transaction *tx = gr_transaction_find(node, group->tag.number);
-    if (group->is_ordered && GR_RULE(node, UNITS_OVERLAP) && !gr_commit_order_sort(node, tx)) {
-        dissolve(node, group); // group-7
-        return;
-    }
     group->stage = GR_GROUP_COMMITS;
     gr_usage_note_group(node, group->contended, false);
     gr_timer_stop(&node->timers, &group->call.timer);
@@ -185,7 +175,6 @@ static void run_step(struct gr_node *node, struct attempt *attempt, const struct
         group->call.deadline = gr_instant_after(node->now, group->call.timeout);
     group->unit = step.transaction.unit;
     attempt->has_run = true;
-    group->is_ordered |= attempt->is_ordered && step.key.hash != attempt->first_key;
     gr_transaction_request(node, asker, &step);
 }
 
@@ -203,7 +192,7 @@ static void take_turns(struct gr_node *node, struct gr_tx_group *group)
             run_step(node, attempt, &next->asker, next->request);
             continue;
         }
-        if ((op == GR_OP_ABORT && GR_RULE(node, GROUP_KEEPS_ABORTED)) || next->request.ordered) {
+        if (op == GR_OP_ABORT && GR_RULE(node, GROUP_KEEPS_ABORTED)) {
             dissolve(node, group);
             return;
         }
@@ -285,9 +274,7 @@ static void join(struct gr_node *node, struct gr_tx_group *group, const struct g
     *attempt = (struct attempt){.group = group,
         .tag = first->transaction,
         .first_unit = group->units,
-        .units = first->transaction.declared->units,
-        .is_ordered = first->transaction.declared->is_ordered,
-        .first_key = first->key.hash};
+        .units = first->transaction.declared->units};
     group->units += attempt->units;
     group->tag.age = GR_MIN(group->tag.age, attempt->tag.age); // from its next conflict on
     gr_assert(attempt->units > 0 && group->units <= GR_GROUP_UNITS_MAX && !attempt->tag.is_alone);
@@ -310,16 +297,6 @@ static bool may_group(const struct gr_node *node, const struct gr_request *first
            node->memory < node->config.memory_max / 2;
 }
 
-// group-7.
-static bool needs_own_group(const struct gr_request *first)
-{
-    const struct gr_declaration *declared = first->transaction.declared;
-    for (uint32_t i = 0; i < declared->count && declared->is_ordered; i++)
-        if (declared->key[i].key.hash != first->key.hash)
-            return true;
-    return false;
-}
-
 // False: the attempt is in no group.
 static bool place(
     struct gr_node *node, const struct gr_asker *asker, const struct gr_request *first)
@@ -331,15 +308,14 @@ static bool place(
     const struct attempt *rival = hottest != NULL ? find(node, hottest->attempt) : NULL;
     if (rival != NULL || (hottest != NULL && gr_transaction_find(node, hottest->attempt) != NULL))
         gr_usage_note_contention(node, hottest);
-    bool is_open = !needs_own_group(first);
-    if (is_open && rival != NULL && rival->group->stage == GR_GROUP_GATHERS &&
+    if (rival != NULL && rival->group->stage == GR_GROUP_GATHERS &&
         rival->group->units + tag->declared->units <= GR_GROUP_UNITS_MAX) {
         gr_probe(&node->probes, GR_PROBE_GROUP_JOINED);
         join(node, rival->group, asker, first);
         return true;
     }
     bool is_contended = hottest != NULL && !gr_instant_reached(node->now, hottest->contended_until);
-    if (hottest != NULL && is_open)
+    if (hottest != NULL)
         hottest->attempt = tag->number;
     if (!is_contended && tag->declared->units == 1)
         return false;

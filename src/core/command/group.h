@@ -23,7 +23,6 @@ struct gr_tx_group {
     struct gr_list_node *current; // the attempt whose turn it is
     uint8_t unit;                 // of the latest step
     struct gr_instant closes;     // group-6
-    bool is_ordered;              // group-7
 
     // group_keys.c
     struct gr_list keys;

@@ -8,8 +8,8 @@
 //       which saves each unit a round trip.
 //   group_keys-4  Fewer keys are read at a time if they are large. After WEIGHT_MAX, the remaining keys are
 //       left to the steps that use them.
-//   group_keys-5  If an attempt has joined during that first wait, the key is read again under its lock. Plain
-//       writes ignore locks, so the first read can lack one that was acknowledged before the attempt began.
+//   group_keys-5  If an attempt has joined during that first wait, the key is read again under its lock. A plain
+//       write can bypass the lock, so the first read can lack one that was acknowledged before the attempt began.
 //
 // Owns: the declared keys, in the group's arena.
 #include "core/command/group.h"

@@ -158,7 +158,7 @@ static bool blocks_others(const struct holder *holder)
 {
     for (const struct gr_list_node *link = holder->locks.first; link != NULL; link = link->after) {
         const struct gr_lock *lock = GR_CONTAINER(link, const struct gr_lock, link);
-        if (lock->is_claimed || lock->latch->blocked.count > 0)
+        if (lock->is_claimed || lock->latch->blocked.count > 0 || lock->latch->in_gate.in)
             return true;
     }
     return false;

@@ -1,7 +1,6 @@
 // Takes a command from the node that received it to the key's coordinator (§4.5).
 //
-//   route-1  A command is offered to the first reachable voter of the key's preference list that is not
-//       starting or draining. If the cluster's W is `local`, voters at this node's site come first.
+//   route-1  A command is offered to the voters of its key, in the order of coordinator-1.
 //   route-2  A command goes to another node only if it was never sent, was refused, or writes
 //       nothing. If a command that may write gets no reply, its outcome is INDETERMINATE.
 //       A late grant for an earlier attempt is ignored.
@@ -28,9 +27,9 @@
 //       that add no data, so that they stay serializable. A transaction goes there only if this node
 //       is full too, because fallback nodes could otherwise take its additions. A conditional command first waits
 //       for an election, which an owner with space may win.
-//   route-10  A demoted voter comes after the healthy ones (health-3). If a command that it already has times out in
-//       its queue, the next voter gets the whole timeout. Only a conditional command asks it for the term after
-//       another voter, once no election is under way or the command insists.
+//   route-10  If a command times out in the queue of a demoted voter, the next voter gets the whole timeout. Only a
+//       conditional command asks a demoted voter for the term after another one, once no election is under way or the
+//       command insists.
 //   route-11  A command first looks for the holder of its term (search.c). Only a merged one can then fall back to
 //       the first voter that takes it without a term, or to route-4. Under claims, every command does that.
 //   route-12  The lock request of a transaction that has failed gets no further time and no further coordinator. It
@@ -69,49 +68,31 @@ static void send_to_target(struct gr_node *node, struct route *route);
 
 // ---- choosing --------------------------------------------------------------------------------
 
-static bool is_candidate(const struct gr_node *node, const struct route *route, uint16_t member)
+static bool was_tried(const struct route *route, uint16_t member)
 {
-    for (uint8_t i = 0; route != NULL && i < route->tried_count; i++)
+    for (uint8_t i = 0; i < route->tried_count; i++)
         if (route->tried[i] == member)
-            return false;
-    if (member == node->config.self)
-        return node->config.service == GR_SERVICE_READY;
-    return gr_reach_is_reachable(node, member) && !node->peer[member].draining;
+            return true;
+    return false;
 }
 
-// route-1, route-10, claim-8. The first voter of the lowest rank is chosen.
-static int rank_of(const struct gr_node *node, uint32_t partition, uint16_t voter)
+// route-1, route-10.
+static int choose(
+    const struct gr_node *node, const struct route *route, const struct gr_preference *list)
 {
-    const struct gr_coordination *coordination = &node->partition[partition].coordination;
-    if (!GR_RULE(node, ANY_COORDINATOR))
-        return voter != node->config.self;
-    bool is_far = node->config.w == GR_QUORUM_LOCAL && node->peer[voter].far;
-    bool prefers_other = voter != coordination->decliner &&
-                         !gr_instant_reached(node->now, coordination->declined_until);
-    return 4 * is_far + 2 * gr_health_is_demoted(node, voter) + prefers_other;
-}
-
-static int choose(const struct gr_node *node, uint32_t partition, const struct gr_preference *list,
-    const struct route *route)
-{
-    int best = GR_ROUTE_ANY, best_rank = 0;
-    for (uint8_t i = 0; i < list->n && (best == GR_ROUTE_ANY || best_rank > 0); i++) {
-        if (!(list->held >> i & 1) || !is_candidate(node, route, list->voter[i]))
-            continue;
-        int rank = rank_of(node, partition, list->voter[i]);
-        if (best == GR_ROUTE_ANY || rank < best_rank) {
-            best = list->voter[i];
-            best_rank = rank;
-        }
-    }
-    return best;
+    uint8_t tried = 0;
+    for (uint8_t i = 0; i < list->n && route->tried_count > 0; i++)
+        tried |= (uint8_t)(was_tried(route, list->voter[i]) << i);
+    int position = gr_coordinator_choose(node, route->partition, list, tried);
+    return position < 0 ? GR_ROUTE_ANY : list->voter[position];
 }
 
 int gr_route_coordinator(const struct gr_node *node, const struct gr_key *key)
 {
     uint32_t partition = gr_ring_partition(node->ring, key->slot);
     struct gr_preference list = gr_holder_list(node, partition);
-    return choose(node, partition, &list, NULL);
+    int position = gr_coordinator_choose(node, partition, &list, 0);
+    return position < 0 ? GR_ROUTE_ANY : list.voter[position];
 }
 
 static void set_state(struct gr_node *node, struct route *route, unsigned state)
@@ -199,12 +180,13 @@ static int choose_next(
     if (route->tried_count == GR_REPLICAS_MAX)
         return GR_ROUTE_ANY;
     if (!seeks_term(route))
-        return choose(node, route->partition, list, route);
+        return choose(node, route, list);
     if (route->tried_count > 0 && gr_search_is_overdue(node, &route->search, &route->call, command))
         return GR_ROUTE_ANY;
     int next = gr_search_hint(node, command);
-    bool has_hint = next >= 0 && is_candidate(node, route, (uint16_t)next);
-    next = has_hint ? next : choose(node, route->partition, list, route);
+    bool has_hint = next >= 0 && !was_tried(route, (uint16_t)next) &&
+                    gr_coordinator_is_candidate(node, (uint16_t)next);
+    next = has_hint ? next : choose(node, route, list);
     // Another site has a term of its own (election-7).
     bool leaves_site = next != GR_ROUTE_ANY && command->mode == GR_MODE_ORDERED &&
                        node->config.w == GR_QUORUM_LOCAL && node->peer[next].far;

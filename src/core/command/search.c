@@ -1,7 +1,7 @@
 // Finds the holder of a term for a command that route.c sends.
 //
-//   search-1  The voters are tried in the order of route-1. A node that has taken a command after another one
-//       has refused it comes first for HINT_MS, unless it has the term of another site.
+//   search-1  The voters are tried in the order of coordinator-1 and coordinator-2. Under `w local` the term of the
+//       partition is only for strict keys and tokens, and has no hint.
 //   search-2  If all refuse, they are tried again after a pause. For a conditional command the search ends after
 //       write_timeout and at least two passes, or after failover_timeout if none was in an election, starting or
 //       stopping. A merged command falls back to a coordinator without a term: at once if none was in an election,
@@ -12,30 +12,26 @@
 //       do when an insisting command finds that the coordinator is yielding. The commands of a busy key would
 //       otherwise depose each new coordinator.
 //
-// Owns: the hints, in struct gr_coordination.
+// Owns: nothing.
 #include "core/command/command.h"
 #include "core/strict/strict.h"
 
-enum { HINT_MS = 2000, PAUSE_MS_MIN = 2, PAUSE_MS_MAX = 40 };
+enum { PAUSE_MS_MIN = 2, PAUSE_MS_MAX = 40 };
 
 static uint32_t partition_of(const struct gr_node *node, const struct gr_command *command)
 {
     return gr_ring_partition(node->ring, command->request.key.slot);
 }
 
-// search-1. Under `w local` the partition's term is for strict keys and tokens, and has no hint.
-static struct gr_coordination *hint_of(const struct gr_node *node, const struct gr_command *command)
+// search-1.
+static bool has_hint(const struct gr_node *node, const struct gr_command *command)
 {
-    bool has_hint = node->config.w != GR_QUORUM_LOCAL || command->mode == GR_MODE_ORDERED;
-    return has_hint ? &node->partition[partition_of(node, command)].coordination : NULL;
+    return node->config.w != GR_QUORUM_LOCAL || command->mode == GR_MODE_ORDERED;
 }
 
 int gr_search_hint(const struct gr_node *node, const struct gr_command *command)
 {
-    const struct gr_coordination *hint = hint_of(node, command);
-    bool is_valid = hint != NULL && !gr_instant_reached(node->now, hint->leads_until) &&
-                    !gr_health_is_demoted(node, hint->leader);
-    return is_valid ? hint->leader : -1;
+    return has_hint(node, command) ? gr_coordinator_hint(node, partition_of(node, command)) : -1;
 }
 
 // search-3.
@@ -84,12 +80,8 @@ void gr_search_note_refusal(struct gr_node *node, struct gr_search *search,
 void gr_search_note_result(struct gr_node *node, const struct gr_search *search,
     const struct gr_command *command, uint16_t member, const struct gr_result *result)
 {
-    struct gr_coordination *hint = search->refusals > 0 ? hint_of(node, command) : NULL;
-    bool leaves_site = node->config.w == GR_QUORUM_LOCAL && node->peer[member].far;
-    if (hint == NULL || leaves_site || result->outcome == GR_INDETERMINATE)
-        return;
-    hint->leader = member;
-    hint->leads_until = gr_instant_after(node->now, gr_span_ms(HINT_MS));
+    if (search->refusals > 0 && has_hint(node, command) && result->outcome != GR_INDETERMINATE)
+        gr_coordinator_note(node, partition_of(node, command), member);
 }
 
 bool gr_search_is_overdue(const struct gr_node *node, const struct gr_search *search,

@@ -65,6 +65,8 @@ static void on_read(struct gr_node *node, const struct gr_asker *asker,
         gr_decide(node, &decision);
         decision.result.acks = decision.result.primaries = decision.result.needed =
             node->ring->n / 2 + 1;
+        if (result->grant->version != 0)
+            decision.result.changed_at = gr_changes_time(node, result->grant->age_us);
     }
     gr_asker_tell(node, &read->call.asker, &decision.result, true);
     gr_call_free(node, &read->call);
@@ -110,6 +112,8 @@ bool gr_strict_request_start(struct gr_node *node, const struct gr_asker *asker,
         if (request->op == GR_OP_UPDATE && request->verb == GR_VERB_MARK)
             return false;
         gr_asker_refuse(node, asker, GR_ERR_STRICT_CLOSED);
+    } else if (request->run.size > 1) { // run-4
+        gr_asker_refuse(node, asker, GR_ERR_RESTART);
     } else if (request->op == GR_OP_GET) {
         start_read(node, asker, request);
     } else {

@@ -24,64 +24,20 @@
 //       (exceptions.c), the step waits for the scan.
 //   transaction-8  Repair and replicated writes ignore locks. A transaction therefore clears a key that it
 //       has read only if every later load shows the same elements. Otherwise it restarts, or the step is
-//       refused. A plain SET that has replaced all elements (put-8) is no reason to refuse.
+//       refused. A plain SET that has replaced all elements (put_dot-1) is no reason to refuse.
 //   transaction-9  Commits and lock grants carry the latest value of TIME that their node knows. The host can
 //       therefore return values that rise in the serial order of a key.
 //   transaction-10  A key that was loaded without a read quorum is loaded again for a step that needs one. If that
 //       fails, the next attempt needs the quorum from its first step, and is refused without it.
+//   transaction-11  Before its first scan or count of a bucket, a transaction locks a reserved key of that bucket. It
+//       keeps that lock until its writes have reached W. Transactions that scan therefore see each other's keys.
 //
-// Owns: the waiting steps. Limits: transaction_limits.c, memory_max.
+// Owns: nothing. Limits: transaction_limits.c, memory_max.
 #include "core/command/transaction.h"
 
 enum { SCANS_MAX = 4 }; // for one step
 
-struct step {
-    struct gr_list_node link;
-    struct gr_arena arena;
-    struct gr_request request;
-    struct gr_asker asker;
-    struct gr_scope scope; // that is being loaded for it
-    bool committed;        // a barrier whose round has begun
-};
-
 // ---- steps -----------------------------------------------------------------------------------
-
-static struct step *first_step(const struct gr_list *steps)
-{
-    return steps->first == NULL ? NULL : GR_CONTAINER(steps->first, struct step, link);
-}
-
-static void add_step(struct gr_node *node, struct gr_list *steps, const struct gr_asker *asker,
-    const struct gr_request *request)
-{
-    struct step *step = gr_hook_memory(NULL, sizeof *step);
-    *step = (struct step){.asker = *asker};
-    step->request = gr_request_copy(&step->arena, request);
-    node->memory += step->arena.bytes;
-    gr_list_append(steps, &step->link);
-}
-
-static void free_step(struct gr_node *node, struct gr_list *steps, struct step *step)
-{
-    gr_list_remove(steps, &step->link);
-    node->memory -= step->arena.bytes;
-    gr_arena_deinit(&step->arena);
-    gr_hook_memory(step, 0);
-}
-
-static void answer_step(
-    struct gr_node *node, struct gr_list *steps, struct step *step, const struct gr_result *result)
-{
-    struct gr_result answer = *result;
-    gr_asker_tell(node, &step->asker, &answer, true);
-    free_step(node, steps, step);
-}
-
-static void make_ready(struct gr_transaction *tx, struct gr_used_key *key)
-{
-    if (!key->in_ready.in && key->steps.count > 0)
-        gr_list_append(&tx->ready, &key->in_ready);
-}
 
 // transaction-4.
 static void give_way(struct gr_node *node, struct gr_transaction *tx)
@@ -138,7 +94,7 @@ static void note_digest(struct gr_used_key *key, const struct gr_record *state)
 }
 
 static void take_state(struct gr_node *node, struct gr_transaction *tx, struct gr_used_key *key,
-    struct step *step, const struct gr_record *state)
+    struct gr_tx_step *step, const struct gr_record *state)
 {
     if (key->exceptions != NULL) {
         gr_exceptions_on_pages(node, tx, key, &step->request, state);
@@ -160,7 +116,7 @@ static void on_locked(struct gr_node *node, const struct gr_asker *asker,
     struct gr_transaction *tx = gr_call_find(node, GR_CALL_TRANSACTION, asker->call);
     gr_assert(tx != NULL && asker->ticket < tx->key_count);
     struct gr_used_key *key = tx->key[asker->ticket];
-    struct step *step = first_step(&key->steps);
+    struct gr_tx_step *step = gr_tx_step_first(&key->steps);
     const struct gr_lock_grant *grant = result->grant;
     gr_assert(key->loading && step != NULL);
     key->loading = false;
@@ -179,6 +135,7 @@ static void on_locked(struct gr_node *node, const struct gr_asker *asker,
         key->is_degraded |= result->degraded;
         key->is_ownerless = grant->is_ownerless;
         key->lacks_owners = grant->lacks_owners;
+        key->version = grant->version;
         key->replicas_differ |= result->replicas_differ;
         if (!key->in_dirty.in) // the draft may have shares of the earlier pen
             key->pen = grant->pen;
@@ -201,17 +158,17 @@ static void on_locked(struct gr_node *node, const struct gr_asker *asker,
         gr_exceptions_free(key);
         key->scans = 0;
         tell(node, tx, &step->request, &step->asker, *result);
-        free_step(node, &key->steps, step);
+        gr_tx_step_free(node, &key->steps, step);
         tx->queued--;
     }
     gr_transaction_account(node, tx, key);
-    make_ready(tx, key);
+    gr_tx_step_make_ready(tx, key);
     gr_transaction_wake(node, tx);
 }
 
 // transaction-1.
 static void load(struct gr_node *node, struct gr_transaction *tx, struct gr_used_key *key,
-    struct step *step, const struct gr_scope *scope)
+    struct gr_tx_step *step, const struct gr_scope *scope)
 {
     node->memory -= step->arena.bytes;
     step->scope = gr_scope_copy(&step->arena, scope);
@@ -224,6 +181,7 @@ static void load(struct gr_node *node, struct gr_transaction *tx, struct gr_used
     command.has_lock = key->locked;
     command.has_others = tx->locked > 0;
     command.anyhow = key->anyhow;
+    command.only_reads = tx->tag.only_reads && node->config.spoken >= GR_SPOKEN_ORDER;
     command.degraded = gr_transaction_may_degrade(node, tx, &step->request);
     // classes-3. A group is dissolved instead of waiting for a majority.
     command.is_conditional =
@@ -365,6 +323,7 @@ static enum progress run(struct gr_node *node, struct gr_transaction *tx, struct
         .pen = key->pen,
         .dot = gr_draft_dot(key->copy.changes + 1),
         .share = gr_draft_share_dot(key->pen.actor, key->copy.shares + 1),
+        .version = key->version,
         .conditional = key->was_read,
         .replicas_differ = key->replicas_differ && gr_decide_removes(request),
         .defers_limit = true};
@@ -402,7 +361,7 @@ static void run_ready(struct gr_node *node, struct gr_transaction *tx)
     while (tx->ready.first != NULL && !is_paused(tx) && (tx->locked > 0 || tx->loading == 0)) {
         struct gr_used_key *key =
             GR_CONTAINER(gr_list_take(&tx->ready), struct gr_used_key, in_ready); // transaction-3
-        struct step *step = first_step(&key->steps);
+        struct gr_tx_step *step = gr_tx_step_first(&key->steps);
         struct gr_scope scope;
         if (key->loading || step == NULL)
             continue;
@@ -412,48 +371,16 @@ static void run_ready(struct gr_node *node, struct gr_transaction *tx)
             continue;
         }
         if (progress == ANSWERED) {
-            free_step(node, &key->steps, step);
+            gr_tx_step_free(node, &key->steps, step);
             tx->queued--;
         }
-        make_ready(tx, key);
+        gr_tx_step_make_ready(tx, key);
     }
 }
 
 // ---- ending ----------------------------------------------------------------------------------
 
-static void unlock_all(struct gr_node *node, const struct gr_transaction *tx)
-{
-    uint64_t told[GR_MEMBERS_MAX / 64] = {0};
-    for (uint32_t i = 0; i < tx->key_count; i++) {
-        uint16_t member = tx->key[i]->coordinator;
-        if (!tx->key[i]->locked || (told[member / 64] >> (member % 64) & 1))
-            continue;
-        told[member / 64] |= (uint64_t)1 << (member % 64);
-        struct gr_message unlock = {.type = GR_MSG_UNLOCK, .id = tx->call.id};
-        if (member != node->config.self)
-            (void)gr_node_send(node, member, &unlock);
-    }
-    gr_locks_release_all(
-        node, &(struct gr_lock_owner){.transaction = tx->call.id, .member = node->config.self});
-}
-
-static void free_state(struct gr_node *node, struct gr_transaction *tx)
-{
-    for (uint32_t i = 0; i < tx->key_count; i++)
-        while (tx->key[i]->steps.count > 0)
-            free_step(node, &tx->key[i]->steps, first_step(&tx->key[i]->steps));
-    while (tx->barriers.count > 0)
-        free_step(node, &tx->barriers, first_step(&tx->barriers));
-    tx->ended = true;
-    gr_moves_on_end(node, tx);
-    gr_transaction_forget_keys(node, tx);
-    gr_assert(tx->weight == 0);
-    tx->key = gr_hook_memory(tx->key, 0);
-    gr_map_deinit(&tx->keys);
-    gr_map_remove(&node->transactions, &tx->by_number);
-}
-
-static void end(struct gr_node *node, struct gr_transaction *tx, const struct step *step)
+static void end(struct gr_node *node, struct gr_transaction *tx, const struct gr_tx_step *step)
 {
     gr_assert(tx->barriers.count == 1); // the host sends nothing after the end
     bool commits = step->request.op == GR_OP_COMMIT;
@@ -477,8 +404,8 @@ static void end(struct gr_node *node, struct gr_transaction *tx, const struct st
     node->stats.commits += commits && !result.aborted;
     node->stats.restarts += tx->failure.err == GR_ERR_RESTART;
     tx->call.asker = step->asker;
-    unlock_all(node, tx);
-    free_state(node, tx);
+    gr_transaction_unlock_all(node, tx);
+    gr_transaction_free_state(node, tx);
     gr_asker_tell(node, &tx->call.asker, &result, true);
     if (!result.written || gr_commit_is_settled(node, tx)) {
         gr_call_free(node, &tx->call);
@@ -498,11 +425,12 @@ static void fail_steps(struct gr_node *node, struct gr_transaction *tx)
     for (struct gr_list_node *link; (link = gr_list_take(&tx->ready)) != NULL;) {
         struct gr_used_key *key = GR_CONTAINER(link, struct gr_used_key, in_ready);
         for (; key->steps.count > 0 && !key->loading; tx->queued--)
-            answer_step(node, &key->steps, first_step(&key->steps), &result);
+            gr_tx_step_answer(node, &key->steps, gr_tx_step_first(&key->steps), &result);
     }
-    for (struct step *step; (step = first_step(&tx->barriers)) != NULL &&
-                            step->request.op != GR_OP_COMMIT && step->request.op != GR_OP_ABORT;)
-        answer_step(node, &tx->barriers, step, &result);
+    for (struct gr_tx_step *step; (step = gr_tx_step_first(&tx->barriers)) != NULL &&
+                                  step->request.op != GR_OP_COMMIT &&
+                                  step->request.op != GR_OP_ABORT;)
+        gr_tx_step_answer(node, &tx->barriers, step, &result);
 }
 
 // ---- barriers (transaction-5) ----------------------------------------------------------------
@@ -551,7 +479,7 @@ static void begin_round(struct gr_node *node, struct gr_transaction *tx, enum gr
 }
 
 // Starts the request outside the transaction. Its reply goes straight to the client.
-static void start_alone(struct gr_node *node, struct gr_transaction *tx, struct step *step)
+static void start_alone(struct gr_node *node, struct gr_transaction *tx, struct gr_tx_step *step)
 {
     struct gr_request *request = &step->request;
     struct gr_used_key *used =
@@ -566,9 +494,10 @@ static void start_alone(struct gr_node *node, struct gr_transaction *tx, struct 
         forget_state(node, tx, tx->key[i]);
     tx->wrote |= writes_key(request) || request->op == GR_OP_FLUSH;
     request->transaction.number = 0;
+    request->is_unordered = true;
     request->transaction.is_strict = !node->config.is_available; // degraded-6
     gr_request_start(node, request);
-    free_step(node, &tx->barriers, step);
+    gr_tx_step_free(node, &tx->barriers, step);
 }
 
 // Does everything that can be done now. It is never entered twice, because results only wake it.
@@ -579,6 +508,8 @@ static void go_on(struct gr_node *node, struct gr_transaction *tx)
         if (round != GR_ROUND_NONE && !gr_commit_go_on(node, tx))
             return;
         bool failed = tx->failure.err != GR_OK;
+        if (round == GR_ROUND_RELEASE && !failed && tx->has_scanned)
+            gr_transaction_unlock_all(node, tx); // transaction-11
         if (round == GR_ROUND_RELEASE && !failed)
             gr_transaction_forget_keys(node, tx);
         if (gr_doubted_holds(node, tx))
@@ -587,9 +518,9 @@ static void go_on(struct gr_node *node, struct gr_transaction *tx)
         if (tx->failure.err != GR_OK)
             fail_steps(node, tx);
         failed = tx->failure.err != GR_OK;
-        struct step *barrier = first_step(&tx->barriers);
+        struct gr_tx_step *barrier = gr_tx_step_first(&tx->barriers);
         if (tx->loading > 0 && failed && tx->units > 0 && tx->locked > 0) { // group-5
-            unlock_all(node, tx);
+            gr_transaction_unlock_all(node, tx);
             tx->locked = 0;
         }
         if (tx->loading > 0)
@@ -642,9 +573,37 @@ static void add_key_step(struct gr_node *node, struct gr_transaction *tx,
         return;
     }
     key = key != NULL ? key : gr_transaction_add_key(node, tx, request);
-    add_step(node, &key->steps, asker, request);
+    gr_tx_step_add(node, &key->steps, asker, request);
     tx->queued++;
-    make_ready(tx, key);
+    gr_tx_step_make_ready(tx, key);
+}
+
+// A failure has ended the transaction.
+static void on_scans_locked(struct gr_node *node, const struct gr_asker *asker,
+    const struct gr_result *result, bool settled)
+{
+    (void)node, (void)asker, (void)result, (void)settled;
+}
+
+// transaction-11.
+static void lock_scans(
+    struct gr_node *node, struct gr_transaction *tx, const struct gr_request *scan)
+{
+    static const uint8_t name[] = "\0gramme:scans";
+    struct gr_bytes bucket =
+        scan->key.bucket.size > 0 ? scan->key.bucket : gr_bytes_text(GR_BUCKET_FIRST);
+    struct gr_request lock = {.op = GR_OP_UPDATE,
+        .verb = GR_VERB_LOCK,
+        .key = gr_key_make(bucket, gr_bytes(name, sizeof name - 1)),
+        .transaction = scan->transaction,
+        .r = scan->r,
+        .w = scan->w,
+        .must_agree = scan->must_agree};
+    add_key_step(
+        node, tx, &lock, &(struct gr_asker){.kind = GR_ASKER_HERE, .told = on_scans_locked});
+    struct gr_used_key *key = gr_transaction_find_key(tx, &lock.key);
+    if (key != NULL)
+        key->guards_scans = tx->has_scanned = true;
 }
 
 void gr_transaction_request(
@@ -655,13 +614,14 @@ void gr_transaction_request(
     tx = tx != NULL ? tx : gr_transaction_begin(node, &request.transaction);
     request.transaction.declared = NULL;
     tx->tag.time = request.transaction.time; // each unit of a group has its own
-    tx->ordered |= request.ordered;
     tx->paced |= request.paced;
     request.id = gr_node_request_id(node, request.id);
     if (request.op == GR_OP_ABORT && tx->failure.err == GR_OK)
         tx->failure = (struct gr_result){.outcome = GR_REJECTED, .err = GR_ERR_REFUSED};
+    if ((request.op == GR_OP_SCAN || request.op == GR_OP_COUNT) && tx->failure.err == GR_OK)
+        lock_scans(node, tx, &request);
     if (asker->kind == GR_ASKER_HERE ? request.op != GR_OP_UPDATE : is_barrier(node, tx, &request))
-        add_step(node, &tx->barriers, asker, &request);
+        gr_tx_step_add(node, &tx->barriers, asker, &request);
     else
         add_key_step(node, tx, &request, asker);
     go_on(node, tx);
@@ -674,8 +634,6 @@ void gr_transaction_on_unreachable(struct gr_node *node, struct gr_call *call, u
     bool lost = false;
     for (uint32_t i = 0; i < tx->key_count; i++)
         lost |= tx->key[i]->locked && tx->key[i]->coordinator == peer;
-    if (lost)
-        tx->stages_end = node->now; // commit_order-4
     if (lost && !tx->wrote && tx->round == GR_ROUND_NONE && GR_RULE(node, LOST_LOCK_USED)) {
         give_way(node, tx);
         gr_transaction_wake(node, tx);
@@ -689,14 +647,4 @@ void gr_transaction_timer(struct gr_node *node, struct gr_call *call)
         gr_call_free(node, call);
     else
         go_on(node, tx);
-}
-
-void gr_transactions_deinit(struct gr_node *node)
-{
-    struct gr_map *all = &node->transactions;
-    for (uint32_t i = 0; i < all->bucket_count; i++)
-        while (all->bucket[i] != NULL)
-            free_state(node, GR_CONTAINER(all->bucket[i], struct gr_transaction, by_number));
-    gr_map_deinit(all);
-    gr_hook_memory(node->usage, 0);
 }

@@ -92,6 +92,7 @@ struct gr_used_key {
     bool local;
     enum gr_err refusal;
     struct gr_pen pen;
+    uint64_t version;
     bool replicas_differ; // decide-7
     bool anyhow;          // it was loaded for a command that needs no read quorum
     bool is_cleared;   // by a degraded delete, which may have found nothing to change (degraded-7)
@@ -104,6 +105,7 @@ struct gr_used_key {
     bool was_read;                  // a command has replied from this copy (decide-5)
     bool counts;                    // the draft has increments
     bool last;                      // commit-6
+    bool guards_scans;              // transaction-11
     uint8_t move_unit, move_roles;  // with which moves.c has last logged it
     struct gr_request_id id;        // of its last change
     uint32_t write; // number of its commit in flight, from 1; 0: that writes nothing
@@ -181,6 +183,7 @@ struct gr_transaction {
     bool ended;
     bool wrote;          // something was written, or may have been
     bool has_strict;     // keys
+    bool has_scanned;    // transaction-11
     bool has_terms;      // A grant has named one,
     bool is_unconfirmed; // and one has not confirmed it.
     struct gr_transaction_class class;
@@ -202,7 +205,7 @@ struct gr_transaction {
     // commit.c
     enum gr_round round; // in progress
     enum gr_round_phase phase;
-    bool ordered, paced;
+    bool paced;
     bool lost;                    // a lock of an unchanged key was lost
     uint8_t primaries;            // the fewest owners that have acknowledged one of its writes
     struct gr_result error;       // of the round's first failed write
@@ -213,10 +216,6 @@ struct gr_transaction {
     struct gr_acks *write;      // in the call's arena
     uint32_t write_count, write_capacity;
     uint32_t acked[GR_REPLICAS_MAX + 1], synced[GR_REPLICAS_MAX + 1]; // writes by their count
-    // commit_order.c
-    bool has_stages;
-    struct gr_instant stages_end; // commit_order-4
-    uint8_t stage, sent_unit;     // of the latest key that was sent; the last unit that has used it
 };
 
 static inline size_t gr_used_key_bytes(const struct gr_key *key)
@@ -359,16 +358,6 @@ void gr_parts_on_grant(struct gr_node *node, struct gr_transaction *tx, struct g
 // Before a round, with the changed keys in their order. Sets the fields of all keys for that round.
 [[nodiscard]] enum gr_err gr_parts_plan(struct gr_node *node, struct gr_transaction *tx);
 
-// ---- commit_order.c -------------------------------------------------------------------------
-
-// Makes a group's commit follow the order of its units. False: that is impossible.
-[[nodiscard]] bool gr_commit_order_sort(const struct gr_node *node, struct gr_transaction *tx);
-// Those changed keys are not written at the same time.
-bool gr_commit_order_differs(const struct gr_used_key *a, const struct gr_used_key *b);
-// True: the next changed key is sent now, with its other parts. NULL stands for the unchanged keys.
-bool gr_commit_order_admits(
-    const struct gr_node *node, struct gr_transaction *tx, const struct gr_used_key *key);
-
 // ---- moves.c --------------------------------------------------------------------------------
 
 // The request changes its key. `used` is NULL if the transaction has no copy of it.
@@ -394,5 +383,26 @@ bool gr_commit_is_settled(const struct gr_node *node, const struct gr_transactio
 // The draft as a commit sends it, in node->scratch.
 struct gr_record gr_kept_value_omit(
     struct gr_node *node, const struct gr_used_key *key, const struct gr_record *draft);
+
+// ---- transaction_steps.c ---------------------------------------------------------------------
+
+struct gr_tx_step {
+    struct gr_list_node link;
+    struct gr_arena arena;
+    struct gr_request request;
+    struct gr_asker asker;
+    struct gr_scope scope; // that is being loaded for it
+    bool committed;        // a barrier whose round has begun
+};
+
+struct gr_tx_step *gr_tx_step_first(const struct gr_list *steps);
+void gr_tx_step_add(struct gr_node *node, struct gr_list *steps, const struct gr_asker *asker,
+    const struct gr_request *request);
+void gr_tx_step_free(struct gr_node *node, struct gr_list *steps, struct gr_tx_step *step);
+void gr_tx_step_answer(struct gr_node *node, struct gr_list *steps, struct gr_tx_step *step,
+    const struct gr_result *result);
+void gr_tx_step_make_ready(struct gr_transaction *tx, struct gr_used_key *key);
+void gr_transaction_unlock_all(struct gr_node *node, const struct gr_transaction *tx);
+void gr_transaction_free_state(struct gr_node *node, struct gr_transaction *tx);
 
 #endif

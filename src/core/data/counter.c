@@ -219,19 +219,6 @@ struct gr_record gr_counter_shares(struct gr_arena *arena, const struct gr_recor
     return (struct gr_record){.sibling = share, .count = count};
 }
 
-struct gr_record gr_counter_before(
-    struct gr_arena *arena, const struct gr_record *record, gr_hybrid time)
-{
-    struct gr_sibling *share = gr_arena_array(arena, struct gr_sibling, record->count);
-    uint32_t count = 0;
-    for (uint32_t i = 0; i < record->count; i++) {
-        const struct gr_sibling *at = &record->sibling[i];
-        if (at->share && gr_share_counts(at) && at->origin.time < time)
-            share[count++] = *at;
-    }
-    return (struct gr_record){.sibling = count > 0 ? share : NULL, .count = count};
-}
-
 struct gr_record gr_counter_reset(
     struct gr_arena *arena, const struct gr_record *shares, gr_hybrid time)
 {

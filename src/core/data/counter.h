@@ -39,9 +39,6 @@ struct gr_record gr_counter_view(
     struct gr_arena *arena, const struct gr_record *record, bool *ret_counts);
 // The shares alone.
 struct gr_record gr_counter_shares(struct gr_arena *arena, const struct gr_record *record);
-// The shares that count and were last incremented before `time`.
-struct gr_record gr_counter_before(
-    struct gr_arena *arena, const struct gr_record *record, gr_hybrid time);
 // Shares as who replaces the counter at that time leaves them; 0 for a field, which has no end.
 struct gr_record gr_counter_reset(
     struct gr_arena *arena, const struct gr_record *shares, gr_hybrid time);

@@ -16,6 +16,7 @@ enum {
     GR_SPOKEN_REDO_LOG = 9,   // the store has a redo log
     GR_SPOKEN_KEPT_VALUE = 9, // a lock keeps a large string for its transaction
     GR_SPOKEN_TERMS = 9,      // commands on ordinary keys run in terms
+    GR_SPOKEN_ORDER = 9,      // plain reads and writes pass the coordinator
     GR_SPOKEN_ACK_LIST = 9,   // an ACK may list further calls
     GR_SPOKEN_SCAN_SUM = 9,   // a SCAN may be answered with a comparison of checksums
 };

@@ -12,18 +12,20 @@
 
 enum gr_conditional { GR_CONDITIONAL_BEST_EFFORT, GR_CONDITIONAL_REFUSE, GR_CONDITIONAL_AVAILABLE };
 
-enum gr_write_order { GR_WRITE_ORDER_KEY, GR_WRITE_ORDER_CONNECTION, GR_WRITE_ORDER_OVERLAP };
-
 enum { GR_SYNC_INTERVAL_MS_MAX = 1000, GR_MAX_AGE_MS_MAX = 24 * 3600 * 1000 };
 
-// The number of `full_error`. Data and peers of 0.5.0 can have a value for it, which is ignored.
-enum { GR_AGREED_RETIRED = 16 };
+// The numbers of `write_order` and `full_error`. Data and peers of 0.5.0 can have values for them, which are ignored.
+static inline bool gr_agreed_is_retired(unsigned number)
+{
+    return number == 9 || number == 16;
+}
+
 // The number of the entry which records that the operator has set N. It is encoded like `r`.
 enum { GR_AGREED_CHOSEN_N = 0 };
 
 // X(symbol, number, name, type, default, first protocol version, summary)
 //
-// Numbers are stored and sent, so they never change, and GR_AGREED_RETIRED is never used again. The
+// Numbers are stored and sent, so they never change, and a retired one is never used again. The
 // value of a choice is its position. wire/peer/agreed.c defines the types. A setting cannot be
 // changed until all members use its protocol version.
 #define GR_AGREED_TABLE(X)                                                                         \
@@ -41,8 +43,6 @@ enum { GR_AGREED_CHOSEN_N = 0 };
         GR_SPOKEN_OLDEST, "Whether SET NX, WATCH and scripts are run or refused")                  \
     X(DATABASES, 8, "databases", RANGE(INTEGER, 1, GR_DATABASES_MAX), "16", GR_SPOKEN_OLDEST,      \
         "Number of databases available to SELECT")                                                 \
-    X(WRITE_ORDER, 9, "write_order", CHOICE("key connection overlap"), "key", GR_SPOKEN_OLDEST,    \
-        "Whether writes are ordered per key or per connection")                                    \
     X(PW, 10, "pw", OWNERS, "0", GR_SPOKEN_OLDEST,                                                 \
         "Number of owners that must acknowledge every write")                                      \
     X(MAX_AGE, 11, "max_age", OFF_OR(DURATION, 1, GR_MAX_AGE_MS_MAX), "off", GR_SPOKEN_OLDEST,     \

@@ -63,7 +63,10 @@ static void show(struct gr_node *node, uint16_t peer, uint64_t call, const struc
             .marked = gr_node_may_have_missed(node, partition),
             .has_stamp = read->stamp != 0 && read->stamp == p->stamp,
             .has_recency = read->bounded,
+            .is_ordered = read->is_ordered && status == GR_OK,
             .record = *filled}};
+    if (answer.state.is_ordered)
+        answer.state.age_us = gr_changes_age_us(node, key);
     struct gr_clock agreed;
     if (status == GR_OK && read->wants_agreed) {
         agreed = gr_agreed_dots(&p->clock);
@@ -86,6 +89,7 @@ static void on_shown(struct gr_node *node, const struct gr_keyop *op, enum gr_er
     gr_assert(op->kind == GR_KEYOP_READ);
     struct gr_msg_read read = {.scope.flags = op->scope.flags,
         .bounded = op->bounded,
+        .is_ordered = op->is_ordered,
         .stamp = op->stamp,
         .wants_agreed = op->wants_agreed};
     if (!gr_instant_reached(node->now, op->deadline)) // else the asker has given up
@@ -109,6 +113,8 @@ static bool on_drawn(struct gr_node *node, struct gr_keyop *op, const struct gr_
             .shown = drawn->shown}};
     if (!adds)
         gr_dots_give(node, op, drawn);
+    if (op->is_ordered && gr_health_is_awaited(node, op->peer)) // health-5
+        gr_gate_reserve(node, op, &drawn->dot);
     if (!gr_node_send(node, op->peer, &answer))
         gr_probe(&node->probes, GR_PROBE_DOT_UNUSED);
     if (adds) { // it is counted here at once: the next one adds to it
@@ -116,25 +122,6 @@ static bool on_drawn(struct gr_node *node, struct gr_keyop *op, const struct gr_
         *ret = drawn->written;
     }
     return adds;
-}
-
-// reset-1. The report is sent before the acknowledgement.
-static void on_written(struct gr_node *node, struct gr_keyop *op, const struct gr_record *merged)
-{
-    if (op->kind != GR_KEYOP_DELTA || merged->count < 2)
-        return;
-    const struct gr_sibling *value = gr_record_find(merged, &op->dot);
-    if (value == NULL || value->share)
-        return;
-    struct gr_record missed = gr_counter_before(&node->scratch, merged, value->origin.time);
-    if (missed.count == 0)
-        return;
-    show(node, op->peer, op->peer_call, &op->key, &(struct gr_msg_read){0}, GR_OK, &missed, NULL);
-    node->memory -= op->arena.bytes;
-    struct gr_record *report = gr_arena_new(&op->arena, struct gr_record);
-    *report = gr_record_copy(&op->arena, &missed, false);
-    op->report = report; // reset-5
-    node->memory += op->arena.bytes;
 }
 
 static void on_stored(
@@ -149,8 +136,18 @@ static void on_stored(
     (void)gr_node_send(node, op->peer, &refusal);
 }
 
+// gate-5.
+static void on_blocked(struct gr_node *node, const struct gr_keyop *op)
+{
+    struct gr_message notice = {.type = op->kind == GR_KEYOP_READ ? GR_MSG_STATE : GR_MSG_DRAWN,
+        .id = op->peer_call,
+        .key = op->key,
+        .status = GR_ERR_KEY_LOCKED};
+    (void)gr_node_send(node, op->peer, &notice);
+}
+
 static const struct gr_keyop_to to_peer = {
-    .drawn = on_drawn, .written = on_written, .shown = on_shown, .stored = on_stored};
+    .blocked = on_blocked, .drawn = on_drawn, .shown = on_shown, .stored = on_stored};
 
 enum gr_err gr_replica_take(struct gr_node *node, const struct gr_message *message,
     const struct gr_keyop_to *to, uint64_t call)
@@ -209,6 +206,7 @@ static void take_over(struct gr_keyop *op, const struct gr_message *message)
         op->wants_pages = message->read.scope.flags & GR_SCOPE_PAGES;
     } else if (message->type == GR_MSG_DRAW) {
         op->draw = message->draw;
+        op->is_ordered = message->draw.is_ordered;
         op->draw.seen = gr_context_copy(&op->arena, &message->draw.seen);
         op->draw.shares = gr_record_copy(&op->arena, &message->draw.shares, false);
         op->draw.count = gr_count_copy(&op->arena, message->draw.count);
@@ -241,6 +239,22 @@ static void note_hint(struct gr_node *node, const struct gr_record *write)
         return;
     node->hints_arrive_until = gr_instant_after(node->now, gr_span_ms(PAGE_GAP_MS));
     gr_throttle_on_hints(&node->throttle, node->hints_arrive_until);
+}
+
+// Returns false if the READ needs a key operation. coordinator-3 refuses a read by answering it without an age.
+static bool show_cached(
+    struct gr_node *node, uint16_t peer, const struct gr_message *message, bool is_ordered)
+{
+    struct gr_msg_read read = message->read;
+    struct gr_record shown;
+    if ((read.scope.flags & GR_SCOPE_PAGES) ||
+        gr_gate_holds_read(node, &message->key, is_ordered) ||
+        !gr_replica_glance(node, &message->key, &read.scope, read.without_values, &shown))
+        return false;
+    read.is_ordered = is_ordered;
+    gr_node_foreground(node, node->arrived);
+    show(node, peer, message->id, &message->key, &read, GR_OK, &shown, NULL);
+    return true;
 }
 
 void gr_replica_on_message(struct gr_node *node, uint16_t peer, const struct gr_message *message)
@@ -283,14 +297,13 @@ void gr_replica_on_message(struct gr_node *node, uint16_t peer, const struct gr_
         gr_probe(&node->probes, GR_PROBE_MESSAGE_LATE);
         return;
     }
-    const struct gr_msg_read *read = reads ? &message->read : NULL;
-    struct gr_record shown;
-    if (reads && !(read->scope.flags & GR_SCOPE_PAGES) &&
-        gr_replica_glance(node, &message->key, &read->scope, read->without_values, &shown)) {
-        gr_node_foreground(node, node->arrived);
-        show(node, peer, message->id, &message->key, read, GR_OK, &shown, NULL);
+    if (draws && message->draw.is_ordered && !gr_coordinator_accepts(node, partition)) {
+        refuse(node, peer, message, GR_ERR_NOT_COORDINATOR);
         return;
     }
+    bool is_ordered = reads && message->read.is_ordered && gr_coordinator_accepts(node, partition);
+    if (reads && show_cached(node, peer, message, is_ordered))
+        return;
     enum gr_keyop_kind kind = reads                           ? GR_KEYOP_READ
                               : draws                         ? GR_KEYOP_PUT
                               : message->type == GR_MSG_DELTA ? GR_KEYOP_DELTA
@@ -305,6 +318,7 @@ void gr_replica_on_message(struct gr_node *node, uint16_t peer, const struct gr_
     op->peer = peer;
     op->peer_call = message->id;
     op->deadline = deadline;
+    op->is_ordered = is_ordered;
     take_over(op, message);
     if (gr_replica_submit(node, op) != GR_OK)
         refuse(node, peer, message, GR_ERR_BUSY);
@@ -321,12 +335,22 @@ void gr_replica_on_match(struct gr_node *node, uint16_t peer, const struct gr_me
         return;
     }
     gr_cache_prefetch(node, message->match.key_list, message->match.key_count);
-    struct gr_message reply = {.type = GR_MSG_MATCHED, .id = message->id};
+    uint32_t age_us[GR_MATCH_KEYS_MAX];
+    struct gr_message reply = {
+        .type = GR_MSG_MATCHED, .id = message->id, .matched.age_list = age_us};
     for (uint32_t i = 0; i < message->match.key_count; i++) {
-        uint64_t own =
-            gr_replica_fingerprint(node, &message->match.key_list[i], GR_CACHE_BARE, NULL);
-        if (own != 0 && (own == message->match.fingerprint_list[i] || !GR_RULE(node, BATCH_BLIND)))
-            reply.matched.bits |= UINT64_C(1) << i;
+        const struct gr_key *key = &message->match.key_list[i];
+        uint32_t partition = gr_ring_partition(node->ring, key->slot);
+        bool is_ordered = message->match.ordered >> i & 1;
+        uint64_t own = gr_replica_fingerprint(node, key, GR_CACHE_BARE, NULL);
+        if (own == 0 || (own != message->match.fingerprint_list[i] && GR_RULE(node, BATCH_BLIND)) ||
+            (is_ordered && (!gr_coordinator_is_self(node, partition) ||
+                               gr_node_may_have_missed(node, partition))) ||
+            gr_gate_holds_read(node, key, is_ordered))
+            continue;
+        reply.matched.bits |= UINT64_C(1) << i;
+        if (is_ordered)
+            age_us[reply.matched.age_count++] = gr_changes_age_us(node, key);
     }
     gr_node_foreground(node, node->arrived);
     (void)gr_node_send(node, peer, &reply);
@@ -337,7 +361,9 @@ void gr_replica_on_match(struct gr_node *node, uint16_t peer, const struct gr_me
                     .id = message->id + 1 + i,
                     .deadline_ms = message->deadline_ms,
                     .key = message->match.key_list[i],
-                    .read = {.without_values = true, .scope = GR_SCOPE_ALL}});
+                    .read = {.without_values = true,
+                        .is_ordered = message->match.ordered >> i & 1,
+                        .scope = GR_SCOPE_ALL}});
 }
 
 static void on_looked(struct gr_node *node, const struct gr_keyop *op, enum gr_err status,

@@ -1,7 +1,7 @@
 // Assigns ("draws") the dot that identifies a write (§4.4).
 //
 // A context has an entry for every actor that assigned dots, so few nodes should assign them: the
-// owners of the partition. A coordinator that is not an owner asks an owner for a dot, and then
+// owners of the partition. The node that has received a write asks an owner for a dot, and then
 // sends the write to all owners itself. An owner may therefore have assigned a dot whose write it
 // has not received yet (struct gr_given), and its partition clock has a gap there.
 //
@@ -23,7 +23,7 @@
 //   dots-4  A replica whose partition is corrupt executes no increments, because the copy of its
 //       own share that repair restores may not be the latest.
 //
-// Owns: node->given. Limits: GIVEN_MAX outstanding dots.
+// Owns: node->given. Limits: GIVEN_MAX outstanding dots, apart from those of the last failover_timeout.
 #include "core/replica/replica.h"
 
 enum { GIVEN_MAX = 4096 };
@@ -88,6 +88,12 @@ static bool has_come(const struct gr_node *node, const struct gr_given *given)
     return gr_clock_has(&node->partition[given->partition].clock, &given->dot);
 }
 
+static bool is_late(const struct gr_node *node, const struct gr_list_node *link)
+{
+    const struct gr_given *given = GR_CONTAINER(link, const struct gr_given, link);
+    return node->now.ns - given->since.ns >= node->config.failover_timeout.ns;
+}
+
 static void make_room(struct gr_node *node)
 {
     for (struct gr_list_node *at = node->givens.first, *after; at != NULL; at = after) {
@@ -96,7 +102,7 @@ static void make_room(struct gr_node *node)
         if (has_come(node, given))
             forget(node, given);
     }
-    if (node->givens.count == GIVEN_MAX) {
+    if (node->givens.count >= GIVEN_MAX) {
         struct gr_given *first = GR_CONTAINER(node->givens.first, struct gr_given, link);
         node->partition[first->partition].unsure = true; // dots-3
         forget(node, first);
@@ -105,7 +111,7 @@ static void make_room(struct gr_node *node)
 
 void gr_dots_give(struct gr_node *node, const struct gr_keyop *op, const struct gr_drawn *drawn)
 {
-    if (node->givens.count == GIVEN_MAX)
+    while (node->givens.count >= GIVEN_MAX && is_late(node, node->givens.first))
         make_room(node);
     struct gr_given *given = gr_hook_memory(NULL, sizeof *given);
     *given = (struct gr_given){.partition = op->partition, .dot = drawn->dot, .since = node->now};
@@ -136,7 +142,7 @@ static struct gr_record all_named(struct gr_node *node, const struct gr_keyop *o
     const struct gr_partition *p = &node->partition[op->partition];
     struct gr_record seen = *filled, read = op->draw.shares;
     read.context = op->draw.seen;
-    if (!gr_record_empty(&read)) // update-1
+    if (!gr_record_empty(&read)) // put_dot-2
         seen = gr_record_merge(&node->scratch, &seen, &read);
     for (struct gr_map_node *at = gr_map_first(&node->given, op->key.hash); at != NULL;
         at = gr_map_again(at)) {
@@ -244,7 +250,7 @@ enum gr_err gr_dots_name(struct gr_node *node, const struct gr_keyop *op,
     if (draw->plain) {
         if (gr_record_is_part(filled))
             return GR_ERR_PAGED;
-        if (draw->may_read && gr_node_may_have_missed(node, op->partition)) // update-1
+        if (draw->may_read && gr_node_may_have_missed(node, op->partition)) // put_dot-2
             return GR_ERR_READ_FIRST;
         struct gr_record seen = all_named(node, op, filled, &ret->above);
         ret->seen = seen.context;

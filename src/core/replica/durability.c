@@ -39,7 +39,7 @@ static bool coordinates(const struct gr_keyop *op)
 // durability-5.
 bool gr_keyop_waits(const struct gr_keyop *op)
 {
-    return coordinates(op) || (op->kind == GR_KEYOP_DELTA && !op->is_repair) ||
+    return coordinates(op) || (op->kind == GR_KEYOP_DELTA && !op->is_repair && op->to != NULL) ||
            op->kind == GR_KEYOP_HINT || op->kind == GR_KEYOP_COVERED;
 }
 
@@ -104,7 +104,7 @@ void gr_keyop_tell_ack(
               !GR_RULE(node, EARLY_DURABLE)); // durability-1
     struct gr_due_acks *due = node->due_acks;
     bool has_other_stamp = op->stamp != 0 && op->stamp != node->partition[op->partition].stamp;
-    if (due != NULL && durable && op->report == NULL && !has_other_stamp) {
+    if (due != NULL && durable && !has_other_stamp) {
         due->call[due->count] = op->peer_call;
         due->peer[due->count++] = op->peer;
         if (due->count == GR_ACK_CALLS_MAX)
@@ -115,8 +115,6 @@ void gr_keyop_tell_ack(
         .id = op->peer_call,
         .status = status,
         .ack = {.durable = durable, .has_other_stamp = has_other_stamp}};
-    if (op->report != NULL)
-        message.ack.report = *op->report;
     (void)gr_node_send(node, op->peer, &message);
 }
 
@@ -139,10 +137,8 @@ void gr_keyop_applied(struct gr_node *node, struct gr_keyop *op)
     op->told = true;
     gr_node_foreground(node, op->since);
     gr_assert(node->memory >= op->arena.bytes);
-    if (op->report == NULL) {
-        node->memory -= op->arena.bytes;
-        gr_arena_deinit(&op->arena);
-    }
+    node->memory -= op->arena.bytes;
+    gr_arena_deinit(&op->arena);
     op->key = (struct gr_key){.slot = 0};
     op->incoming = GR_RECORD_NOTHING;
     bool durable = !GR_RULE(node, EARLY_DURABLE);
@@ -166,7 +162,7 @@ void gr_replica_on_applied(struct gr_node *node, uint64_t number)
 void gr_keyop_end(struct gr_node *node, struct gr_keyop *op, enum gr_err err)
 {
     gr_assert(!op->told || err == GR_OK); // what was acknowledged is not taken back
-    gr_assert(!op->told || op->arena.bytes == 0 || op->report != NULL);
+    gr_assert(!op->told || op->arena.bytes == 0);
     gr_assert(err != GR_OK || !gr_keyop_waits(op) || op->write_number <= node->synced ||
               !GR_RULE(node, ACK_BEFORE_SYNC));             // replica-3
     bool own = op->kind == GR_KEYOP_DELTA && op->call != 0; // a hint kept here for this node

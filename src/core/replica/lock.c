@@ -2,10 +2,10 @@
 //
 // A latch lasts from one read to one write. A lock lasts for a transaction. command/locks.c grants
 // and revokes locks, and this file keeps other writers away from a locked key.
-//   lock-1  Commands wait for a lock in arrival order. If the lock's owner uses this replica, so do this node's own
-//       puts, increments that it executes for a peer, and share cleanup, because the transaction
-//       has a copy of this node's share. Expiry skips a locked key. Replicated writes, repair, reads,
-//       requests for an idempotency token and a peer's request for a plain dot never wait.
+//   lock-1  Commands wait for a lock, an agreed write and a reservation, in arrival order. If the lock's owner uses
+//       this replica, increments that this node executes for a peer and share cleanup wait for the lock too, because the
+//       transaction has a copy of this node's share. Expiry skips such a key. gate.c has the rules for plain reads and
+//       writes. Replicated writes, repair and requests for an idempotency token never wait.
 //   lock-2  Wait-die prevents deadlock. A transaction that has locks waits only if it is older than
 //       the owner of the lock and than every transaction that waits for it. Otherwise it is told to
 //       restart.
@@ -32,28 +32,34 @@ static struct gr_keyop *keyop_of(struct gr_list_node *link)
     return link == NULL ? NULL : GR_CONTAINER(link, struct gr_keyop, link);
 }
 
-struct gr_keyop *gr_lock_next(struct gr_latch *latch)
+// gate-4.
+struct gr_keyop *gr_lock_next(struct gr_node *node, struct gr_latch *latch)
 {
-    bool unlocked = latch->blocked.count > 0 && !gr_latch_is_taken(latch);
-    return keyop_of(gr_list_take(unlocked ? &latch->blocked : &latch->queue));
+    struct gr_keyop *dot = latch->dots.count > 0 ? gr_gate_next_dot(node, latch) : NULL;
+    if (dot != NULL)
+        return dot;
+    bool is_free = latch->blocked.count > 0 && !gr_latch_is_taken(latch);
+    latch->dots_have_turn |= is_free;
+    return keyop_of(gr_list_take(is_free ? &latch->blocked : &latch->queue));
 }
 
 // lock-1.
 static bool must_wait(const struct gr_node *node, const struct gr_keyop *op)
 {
-    const struct gr_lock *lock = op->latch->lock;
+    const struct gr_latch *latch = op->latch;
+    const struct gr_lock *lock = latch->lock;
     if (op->passes_locks)
         return false;
-    bool is_agreeing = op->latch->is_agreeing; // delivery-3
+    bool is_written = latch->is_agreeing || latch->reservations.count > 0; // delivery-3, gate-1
     if (op->to != NULL && op->to->turn != NULL)
-        return is_agreeing || (!is_owned(lock, &op->owner) &&
-                                  (op->owner.transaction != 0 || GR_RULE(node, LOCK_IGNORED)));
+        return lock != NULL && is_owned(lock, &op->owner)
+                   ? latch->is_agreeing
+                   : is_written || op->owner.transaction != 0 || GR_RULE(node, LOCK_IGNORED);
     const struct gr_increment *count = op->draw.count;
-    bool writes_here =
-        op->kind == GR_KEYOP_PUT && (count != NULL ? count->add != GR_ADD_TICKET : op->call != 0);
-    bool is_held = (is_agreeing && !op->passes_agreement) || (lock != NULL && lock->exclusive);
+    bool increments = op->kind == GR_KEYOP_PUT && count != NULL && count->add != GR_ADD_TICKET;
+    bool is_held = latch->is_agreeing || (lock != NULL && lock->exclusive);
     return is_held && GR_RULE(node, WRITE_UNLOCKED) &&
-           (writes_here || op->kind == GR_KEYOP_TIDY || op->kind == GR_KEYOP_EXPIRE);
+           (increments || op->kind == GR_KEYOP_TIDY || op->kind == GR_KEYOP_EXPIRE);
 }
 
 static bool is_older(const struct gr_lock_owner *a, const struct gr_lock_owner *b)
@@ -103,15 +109,22 @@ static void purge(struct gr_node *node, struct gr_latch *latch)
 
 bool gr_lock_blocks(struct gr_node *node, struct gr_keyop *op)
 {
+    if (op->is_ordered && op->kind == GR_KEYOP_PUT) {
+        bool waits = gr_gate_holds_dot(op) &&
+                     (!gr_latch_is_locked(op->latch) || GR_RULE(node, WRITE_UNLOCKED));
+        if (waits)
+            gr_gate_add(node, op);
+        return waits;
+    }
     enum verdict verdict = judge(node, op);
     if (verdict == REFUSE)
         gr_keyop_end(node, op, op->kind == GR_KEYOP_EXPIRE ? GR_ERR_BUSY : GR_ERR_RESTART);
     if (verdict != WAIT)
         return verdict == REFUSE;
-    node->stats.lock_waits++;
+    node->stats.lock_waits += gr_latch_is_locked(op->latch);
     purge(node, op->latch);
     gr_list_append(&op->latch->blocked, &op->link);
-    if (op->to->blocked != NULL)
+    if (op->to->blocked != NULL && op->to->turn != NULL)
         op->to->blocked(node, op);
     return true;
 }

@@ -44,6 +44,8 @@
 
 #include <string.h>
 
+#include "core/replica/admission.h"
+
 static void on_verified(struct gr_node *node, uint64_t ticket, bool sound);
 
 // ---- reading -------------------------------------------------------------------------------
@@ -68,14 +70,12 @@ static void end_reader(
 
 // ---- writing -------------------------------------------------------------------------------
 
-// True if a sibling that would stay under this context has no value here.
-static bool lacks_values(const struct gr_record *record, const struct gr_context *context)
-{
-    for (uint32_t i = 0; i < record->count; i++)
-        if (record->sibling[i].bare && !gr_context_covers(context, &record->sibling[i].dot))
-            return true;
-    return false;
-}
+enum applied {
+    APPLIED,      // or *ret_err says why not
+    NEEDS_VALUES, // a sibling that stays has no value here: the record must be read first
+    WAITS,        // for its witness
+    NEXT_STEP,    // it must read again (steps.c)
+};
 
 // The turn of a put has come. False: it needs values. Else *ret is to be merged here, if *ret_write;
 // or *ret_err says why it is not.
@@ -96,12 +96,6 @@ static bool name(struct gr_node *node, struct gr_keyop *op, const struct gr_reco
     return !lacks;
 }
 
-static bool brings_state(const struct gr_keyop *op)
-{
-    return op->kind == GR_KEYOP_REPAIR || op->kind == GR_KEYOP_OFFER ||
-           op->kind == GR_KEYOP_OFFERED;
-}
-
 // replica-6. False: it need not wait, or *ret_err says why it cannot.
 static bool waits_for_witness(struct gr_node *node, struct gr_keyop *op,
     const struct gr_record *stored, const struct gr_record *filled, enum gr_err *ret_err)
@@ -112,7 +106,7 @@ static bool waits_for_witness(struct gr_node *node, struct gr_keyop *op,
         *ret_err = GR_ERR_CORRUPT;
         return false;
     }
-    if (!brings_state(op) || op->verified ||
+    if (!gr_admission_brings_state(op) || op->verified ||
         !(covers_pages || gr_absence_takes(&op->incoming, filled)) ||
         node->config.exchange_interval.ns == 0 || !GR_RULE(node, UNWITNESSED))
         return false;
@@ -132,46 +126,14 @@ static bool waits_for_witness(struct gr_node *node, struct gr_keyop *op,
     return true;
 }
 
-enum applied {
-    APPLIED,      // or *ret_err says why not
-    NEEDS_VALUES, // a sibling that stays has no value here: the record must be read first
-    WAITS,        // for its witness
-    NEXT_STEP,    // it must read again (steps.c)
-};
-
-// What is let go takes nothing any more, and what is being dropped is only dropped.
-// The read of an offer can outlast a whole drop.
-static bool admits(const struct gr_node *node, const struct gr_keyop *op)
-{
-    bool dropping = node->partition[op->partition].dropping;
-    if (op->kind == GR_KEYOP_DROP)
-        return dropping;
-    if (op->is_pending || op->kind == GR_KEYOP_OFFER || op->kind == GR_KEYOP_OFFERED)
-        return gr_holder_has(node, op->partition); // pending_write-3
-    bool write = op->kind == GR_KEYOP_PUT || op->kind == GR_KEYOP_DELTA ||
-                 op->kind == GR_KEYOP_REPAIR || op->kind == GR_KEYOP_TIDY;
-    return write && !op->unreadable ? gr_holder_takes(node, op->partition) : !dropping;
-}
-
 // replica-9. A repair that removes nothing could change only the context, which rewrites the value.
 static bool needs_space(struct gr_node *node, const struct gr_keyop *op,
     const struct gr_record *incoming, const struct gr_record *filled)
 {
     if (op->kind != GR_KEYOP_PUT && gr_replica_lacks_space(node, incoming, filled))
         return true;
-    return brings_state(op) && filled->count > 0 && !gr_absence_takes(filled, incoming);
-}
-
-// The key is written although its record stays the same.
-static bool rewrites(
-    const struct gr_node *node, const struct gr_keyop *op, const struct gr_record *stored)
-{
-    if (op->kind == GR_KEYOP_CONVERT)
-        return stored->folder != NULL && !gr_record_is_part(stored) &&
-               gr_write_layout(node, stored, stored) != stored->folder->layout;
-    return op->switches || op->bounds ||
-           (op->kind == GR_KEYOP_RESTRIP && !gr_folder_has_context(stored)) ||
-           (op->kind == GR_KEYOP_CLEAR && op->step == GR_STEP_HEAD);
+    return gr_admission_brings_state(op) && filled->count > 0 &&
+           !gr_absence_takes(filled, incoming);
 }
 
 // Checks what an operation brings, and cuts the flushed siblings from it.
@@ -244,7 +206,7 @@ static enum applied merge_in(struct gr_node *node, struct gr_keyop *op,
     gr_leftover_await(p, &after);
     if (after.folder != NULL)
         gr_floors_note_unlearned(p, &after);
-    if (learned || changed || op->unreadable || rewrites(node, op, stored))
+    if (learned || changed || op->unreadable || gr_admission_rewrites(node, op, stored))
         gr_write_emit(node, op, read, stored, &after, learns);
     gr_spent_look(node, &op->key, &merged);
     op->write_number = node->writes;
@@ -271,7 +233,7 @@ static enum applied merge_in(struct gr_node *node, struct gr_keyop *op,
 static enum applied apply(
     struct gr_node *node, struct gr_keyop *op, const struct gr_record *read, enum gr_err *ret_err)
 {
-    if (node->store != GR_OK || !admits(node, op)) {
+    if (node->store != GR_OK || !gr_admission_allows(node, op)) {
         // A clock must not learn what the store will not hold.
         *ret_err = node->store != GR_OK ? node->store : GR_ERR_NOT_OWNER;
         return APPLIED;
@@ -285,7 +247,7 @@ static enum applied apply(
         return APPLIED;
     }
     if (gr_record_is_paged(read) && op->step == GR_STEP_NONE) {
-        *ret_err = brings_state(op) ? GR_ERR_PAGED : GR_OK; // folder-3
+        *ret_err = gr_admission_brings_state(op) ? GR_ERR_PAGED : GR_OK; // folder-3
         if (*ret_err != GR_OK || gr_steps_begin(node, op, read))
             return *ret_err != GR_OK ? APPLIED : NEXT_STEP;
     }
@@ -312,12 +274,12 @@ static enum applied apply(
     if (op->kind == GR_KEYOP_EXPIRE) {
         if (gr_dots_are_closed(node, &op->key))
             return APPLIED;
-        if (lacks_values(&filled, &op->incoming.context))
+        if (gr_admission_lacks_values(&filled, &op->incoming.context))
             return NEEDS_VALUES;
         incoming = gr_dots_end_due(node, op);
     }
     if (op->kind == GR_KEYOP_TIDY) {
-        if (lacks_values(&filled, &GR_CONTEXT_NOTHING))
+        if (gr_admission_lacks_values(&filled, &GR_CONTEXT_NOTHING))
             return NEEDS_VALUES;
         incoming = gr_spent_end(node, op, &filled);
         if (op->dot.counter == 0)
@@ -356,10 +318,38 @@ static bool run_writer(struct gr_node *node, struct gr_keyop *op)
     return false;
 }
 
+static void start_reader(struct gr_node *node, struct gr_keyop *op)
+{
+    struct gr_record stored;
+    enum gr_cache_values values = op->bare ? GR_CACHE_BARE : GR_CACHE_WHOLE;
+    op->latch = NULL;
+    if (!gr_key_is_hidden(node, &op->key) && gr_cache_find(node, &op->key, values, &stored)) {
+        end_reader(node, op, GR_OK, &stored);
+        return;
+    }
+    op->latch = gr_latch_of(node, &op->key);
+    op->latch->readers++;
+    gr_replica_read(node, op);
+}
+
+// gate-4.
+static void start_waiting_reads(struct gr_node *node, struct gr_latch *latch)
+{
+    latch->readers++; // An answer may start and end other work on the key.
+    for (struct gr_keyop *op; (op = gr_gate_next_read(node, latch)) != NULL;)
+        start_reader(node, op);
+    latch->readers--;
+}
+
 // replica-1: one writer after the other.
 void gr_replica_run(struct gr_node *node, struct gr_latch *latch)
 {
-    for (struct gr_keyop *op; latch->holder == NULL && (op = gr_lock_next(latch)) != NULL;) {
+    for (;;) {
+        if (latch->reads.count > 0)
+            start_waiting_reads(node, latch);
+        struct gr_keyop *op = latch->holder == NULL ? gr_lock_next(node, latch) : NULL;
+        if (op == NULL)
+            break;
         latch->holder = op;
         if ((!gr_latch_is_taken(latch) || !gr_lock_blocks(node, op)) && !run_writer(node, op))
             return;
@@ -368,24 +358,28 @@ void gr_replica_run(struct gr_node *node, struct gr_latch *latch)
     gr_latch_rest(node, latch);
 }
 
+void gr_replica_gate_timer(struct gr_node *node)
+{
+    for (struct gr_latch *latch; (latch = gr_gate_expire(node)) != NULL;)
+        gr_replica_run(node, latch);
+    gr_gate_send_notices(node);
+}
+
 enum gr_err gr_replica_submit(struct gr_node *node, struct gr_keyop *op)
 {
     gr_assert(op->latch == NULL && op->kind < GR_KEYOP_COVERED);
     if (op->incoming.folder != NULL && (op->kind == GR_KEYOP_DELTA || op->kind == GR_KEYOP_TIDY))
         op->scope = gr_steps_scope(node, &op->arena, &op->incoming);
     node->memory += op->arena.bytes;
-    bool reads = gr_keyop_is_reader(op);
-    struct gr_record stored;
-    enum gr_cache_values values = op->bare ? GR_CACHE_BARE : GR_CACHE_WHOLE;
-    if (reads && !gr_key_is_hidden(node, &op->key) &&
-        gr_cache_find(node, &op->key, values, &stored)) {
-        end_reader(node, op, GR_OK, &stored);
+    bool is_held = op->kind == GR_KEYOP_READ && !op->repairs &&
+                   gr_gate_holds_read(node, &op->key, op->is_ordered);
+    if (gr_keyop_is_reader(op) && !is_held) {
+        start_reader(node, op);
         return GR_OK;
     }
     struct gr_latch *latch = op->latch = gr_latch_of(node, &op->key);
-    if (reads) {
-        latch->readers++;
-        gr_replica_read(node, op);
+    if (is_held) {
+        gr_gate_add(node, op);
         return GR_OK;
     }
     if (!GR_RULE(node, NO_LATCH) && latch->holder != NULL && op->kind != GR_KEYOP_LOCK) {

@@ -5,7 +5,7 @@
 #include "core/data/bound.h"
 #include "core/data/change.h"
 #include "core/data/pages.h"
-#include "core/placement/holder.h"
+#include "core/placement/coordinator.h"
 #include "core/replica/exchange.h"
 
 // ---- latch.c --------------------------------------------------------------------------------
@@ -26,6 +26,12 @@ struct gr_latch {
     struct gr_lock *lock;           // This is NULL if the key is not locked.
     struct gr_list blocked;         // These writers wait for the lock.
     struct gr_list pending;         // This lists each gr_pending in the order of execution.
+    // The remaining fields belong to gate.c.
+    struct gr_list reservations;
+    struct gr_list reads, dots;  // These plain reads and requests for a dot wait.
+    struct gr_list_node in_gate; // The latch is in node->gate while they do.
+    bool is_exclusive;           // A reservation excludes other dots.
+    bool dots_have_turn;         // A command has run since the last dot.
     uint8_t bytes[];
 };
 
@@ -51,7 +57,8 @@ struct gr_lock_owner {
 // Represents a transaction's lock on one key. command/locks.c allocates and frees it.
 struct gr_lock {
     struct gr_lock_owner owner;
-    bool exclusive;  // Puts and share cleanup wait too, not only commands (lock-1).
+    bool exclusive;  // Plain requests and share cleanup wait too, not only commands (lock-1).
+    bool only_reads; // Its transaction writes nothing, so reads pass (gate-3).
     bool is_claimed; // It has made this node refuse a claim (claim-2).
     struct gr_latch *latch;
     struct gr_list_node link; // The lock is in its transaction's list.
@@ -76,11 +83,16 @@ struct gr_pending {
 // Returns the lock that this transaction has on the latch's key, or NULL.
 struct gr_lock *gr_lock_of(const struct gr_latch *latch, const struct gr_lock_owner *owner);
 // Removes the latch's next writer from its list and returns it, or returns NULL.
-struct gr_keyop *gr_lock_next(struct gr_latch *latch);
+struct gr_keyop *gr_lock_next(struct gr_node *node, struct gr_latch *latch);
+// Returns true if a transaction or an agreed write has the key.
+static inline bool gr_latch_is_locked(const struct gr_latch *latch)
+{
+    return latch->lock != NULL || latch->is_agreeing;
+}
 // Returns true if some writers must wait for the key.
 static inline bool gr_latch_is_taken(const struct gr_latch *latch)
 {
-    return latch->lock != NULL || latch->is_agreeing;
+    return gr_latch_is_locked(latch) || latch->reservations.count > 0;
 }
 // Checks a writer that holds the latch of such a key. Returns true if `op` now waits for the
 // lock, or has been ended with an error.
@@ -92,6 +104,41 @@ void gr_pending_remove(struct gr_node *node, struct gr_pending *pending);
 // Sets `reply`, which may be called before this returns.
 void gr_pending_reply(struct gr_node *node, struct gr_pending *pending,
     void (*reply)(struct gr_node *node, struct gr_pending *pending));
+
+// ---- gate.c ---------------------------------------------------------------------------------
+
+// Returns true if a read of the key must wait now. `is_ordered`: it asks this node as the coordinator.
+bool gr_gate_holds_read(struct gr_node *node, const struct gr_key *key, bool is_ordered);
+// Returns true if a request for a dot must wait, although it has the latch.
+bool gr_gate_holds_dot(const struct gr_keyop *op);
+// Makes a READ, or a PUT with `is_ordered`, wait in its latch.
+void gr_gate_add(struct gr_node *node, struct gr_keyop *op);
+// Remove the next waiting read or request for a dot that may run, and return it. They return NULL if there is none.
+struct gr_keyop *gr_gate_next_read(struct gr_node *node, struct gr_latch *latch);
+struct gr_keyop *gr_gate_next_dot(struct gr_node *node, struct gr_latch *latch);
+// gate-1. The PUT has the latch, and its write will arrive as a DELTA.
+void gr_gate_reserve(struct gr_node *node, const struct gr_keyop *op, const struct gr_dot *dot);
+// The operation has the latch, and has brought the write with its dot.
+void gr_gate_on_write(struct gr_node *node, const struct gr_keyop *op);
+// Ends the oldest reservation if it is due, and returns its latch. Otherwise it returns NULL.
+struct gr_latch *gr_gate_expire(struct gr_node *node);
+// Sends the notices that are due, and sets the timer.
+void gr_gate_send_notices(struct gr_node *node);
+void gr_gate_deinit(struct gr_node *node);
+
+// ---- changes.c ------------------------------------------------------------------------------
+
+// This replica's state of the key has changed.
+void gr_changes_note(struct gr_node *node, const struct gr_key *key);
+// changes-1. The key has not changed for at least that many microseconds.
+uint32_t gr_changes_age_us(const struct gr_node *node, const struct gr_key *key);
+// changes-2. Returns the latest time at which a key can have changed, from an age that arrives now.
+struct gr_instant gr_changes_time(const struct gr_node *node, uint32_t age_us);
+// changes-3. Returns a number that is not 0, and that differs after each change of the key.
+uint64_t gr_changes_version(const struct gr_node *node, const struct gr_key *key);
+// changes-3. A client begins to watch the key.
+void gr_changes_watch(struct gr_node *node, const struct gr_key *key);
+void gr_changes_deinit(struct gr_node *node);
 
 // ---- cache.c --------------------------------------------------------------------------------
 
@@ -173,7 +220,7 @@ struct gr_keyop_to {
     // key. `filled` is NULL for LOCK. It returns GR_TURN_WRITES if a put has taken the operation
     // over.
     enum gr_turn (*turn)(struct gr_node *node, struct gr_keyop *op, const struct gr_record *filled);
-    // Runs when the operation begins to wait for the key's lock.
+    // Runs when a writer begins to wait for the key, and for each notice of gate-5.
     void (*blocked)(struct gr_node *node, const struct gr_keyop *op);
     // Runs when a PUT has its dot. If it returns true, *ret is the write, which is merged in the
     // same step. Otherwise the write is made elsewhere, or *ret_err says why it is refused.
@@ -218,7 +265,8 @@ struct gr_keyop {
     struct gr_draw draw;        // A PUT borrows what this points to for as long as it is wanted.
     struct gr_lock_owner owner; // A command belongs to this transaction.
     bool has_locks;             // The command's transaction has locks on other keys.
-    bool passes_agreement;      // put-8
+    bool is_ordered;            // A plain READ or PUT asks this node as the coordinator (gate.c).
+    bool has_waited;            // It has had its place in that queue.
     bool passes_locks;          // It reads a strict key (strict_request-2).
     bool wants_agreed;          // as in struct gr_msg_read
     gr_term_stamp stamp;        // that a peer's READ or DELTA has, or 0
@@ -235,10 +283,9 @@ struct gr_keyop {
     bool unverified;            // The incoming state may remove no value (absence-6).
     struct gr_record stored;    // The record that was read, kept during verification.
     struct gr_instant deadline;
-    struct gr_record incoming;      // The operation merges this write or state.
-    const struct gr_record *report; // Its acknowledgements repeat this (reset-5), or NULL.
-    struct gr_dot dot;              // This identifies the operation's write.
-    uint32_t index;        // This is a position in an exchange, expiry batch or sliced write.
+    struct gr_record incoming; // The operation merges this write or state.
+    struct gr_dot dot;         // This identifies the operation's write.
+    uint32_t index;            // This is a position in an exchange, expiry batch or sliced write.
     uint32_t item;         // The position in an exchange, if the operation can be a sliced write.
     uint64_t write_number; // The acknowledgement waits for this WRITE.
     uint8_t step;          // This is an enum gr_step.
@@ -304,6 +351,8 @@ void gr_replica_show(
 // Runs the writers that can run, and frees the latch if nothing needs it.
 void gr_replica_run(struct gr_node *node, struct gr_latch *latch);
 void gr_replica_on_read(struct gr_node *node, const struct gr_event *event);
+// Ends the reservations that are due, and sends notices (gate.c).
+void gr_replica_gate_timer(struct gr_node *node);
 // Handles a corrupt row: marks the partition as corrupt, and removes the key's record.
 void gr_replica_unreadable(struct gr_node *node, const struct gr_key *key);
 void gr_replica_deinit(struct gr_node *node);
@@ -546,7 +595,7 @@ struct gr_dot gr_dot_sign(struct gr_node *node, uint32_t partition);
     const struct gr_record *filled, bool *ret_lacks, struct gr_drawn *ret);
 // Returns the scope that gr_dots_name needs, in `arena`.
 struct gr_scope gr_dots_scope(struct gr_arena *arena, const struct gr_draw *draw);
-// Remembers a dot that was assigned for a peer, until its write arrives.
+// Remembers a dot whose write another step will send, until that write arrives.
 void gr_dots_give(struct gr_node *node, const struct gr_keyop *op, const struct gr_drawn *drawn);
 // Returns the entry of a dot that was assigned for this key and whose write has not arrived, or
 // NULL.

@@ -262,6 +262,8 @@ bool gr_write_learn(
     if (dot->counter != 0) {
         learned |= learn(p, dot);
         gr_dots_came(node, &op->key, dot);
+        if (op->latch->reservations.count > 0)
+            gr_gate_on_write(node, op);
     }
     const struct gr_clock_row *row = gr_clock_row(&p->clock, dot->actor);
     if (row != NULL && row->interval_count > 0)
@@ -315,6 +317,17 @@ static void earn_credit(struct gr_node *node, const struct gr_keyop *op,
     if (node->hint_bytes > 0)
         gr_throttle_credit(
             &node->throttle, GR_WORK_HINTS, GR_RECORD_COST + gr_record_value_bytes(write->record));
+}
+
+// changes-1. Housekeeping changes nothing that a client sees. A transaction's write counts even if it is empty.
+static bool changes_value(const struct gr_keyop *op, const struct gr_record *before,
+    const struct gr_record *after, const struct gr_record *incoming)
+{
+    if (op->kind == GR_KEYOP_CONVERT || op->kind == GR_KEYOP_RESTRIP || op->kind == GR_KEYOP_TIDY ||
+        op->kind == GR_KEYOP_CLEAR || op->kind == GR_KEYOP_EXPIRE)
+        return false;
+    return op->kind == GR_KEYOP_PUT || op->kind == GR_KEYOP_DELTA || incoming->count > 0 ||
+           incoming->folder != NULL || op->switches || gr_record_lacks(after, before);
 }
 
 void gr_write_emit(struct gr_node *node, struct gr_keyop *op, const struct gr_record *stored,
@@ -380,6 +393,8 @@ void gr_write_emit(struct gr_node *node, struct gr_keyop *op, const struct gr_re
         gr_tally_mix(node, &op->key, after);
     gr_holder_wrote(node);
     op->latch->version++;
+    if (changes_value(op, before, after, incoming))
+        gr_changes_note(node, &op->key);
     if (gone)
         gr_cache_remember(node, &op->key, &GR_RECORD_NOTHING);
     else if (GR_RULE(node, OLD_CACHE))

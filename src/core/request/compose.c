@@ -49,9 +49,28 @@ struct gr_draw gr_compose_draw(struct gr_put *put)
         .remove = write->remove,
         .exact = write->exact,
         .bytes = gr_value_size(write->value, write->has_metadata),
-        .may_read = write->read_first != NULL,
         .seen = write->context,
         .shares = write->shares};
+}
+
+struct gr_request gr_compose_request(const struct gr_node *node, const struct gr_put *put)
+{
+    const struct gr_write *write = &put->write;
+    return (struct gr_request){.ticket = put->call.asker.ticket,
+        .op = GR_OP_UPDATE,
+        .verb = GR_VERB_SET,
+        .id = write->id,
+        .key = put->key,
+        .value = write->value,
+        .has_metadata = write->has_metadata,
+        .expires = write->expires,
+        .ttl_from = write->ttl_from,
+        .default_ttl_s = write->default_ttl_s,
+        .r = node->config.r,
+        .w = write->w,
+        .pw = write->pw,
+        .dw = write->dw,
+        .timeout.ns = put->call.asker.timed ? put->timeout.ns : 0};
 }
 
 // counter-4. The shares that the owner saw when it assigned the dot. A plain write resets them, and an
@@ -138,7 +157,7 @@ void gr_compose_send_unused(struct gr_node *node, const struct gr_put *put,
     const struct gr_key *key, const struct gr_dot *dot)
 {
     gr_probe(&node->probes, GR_PROBE_DOT_UNUSED);
-    const uint16_t *owner = gr_ring_owners(node->ring, gr_ring_partition(node->ring, key->slot));
+    struct gr_preference list = gr_holder_list(node, gr_ring_partition(node->ring, key->slot));
     struct gr_message nothing = {.type = GR_MSG_DELTA,
         .id = gr_node_id(node), // no call's: the acknowledgement is not waited for
         .key = *key,
@@ -152,7 +171,13 @@ void gr_compose_send_unused(struct gr_node *node, const struct gr_put *put,
         nothing.delta.record.sibling = &again;
         nothing.delta.record.count = 1;
     }
-    for (uint8_t i = 0; i < node->ring->n; i++)
-        if (owner[i] != node->config.self)
-            (void)gr_node_send(node, owner[i], &nothing);
+    for (uint8_t i = 0; i < 2 * list.n; i++) {
+        uint16_t member = i < list.n ? list.voter[i] : list.member[i - list.n];
+        if (i >= list.n && gr_preference_voted(&list, member) >= 0)
+            continue;
+        if (member != node->config.self)
+            (void)gr_node_send(node, member, &nothing);
+        else if (gr_replica_take(node, &nothing, NULL, nothing.id) != GR_OK)
+            continue; // Anti-entropy closes the gap.
+    }
 }

@@ -13,6 +13,7 @@ struct gr_get_sent {
     uint64_t fingerprint;
     struct gr_instant at;
     uint16_t member;
+    bool is_ordered; // The member was asked as the coordinator.
 };
 
 // Holds the requirements of a bounded read (get_bounded.c).
@@ -35,6 +36,7 @@ struct gr_get_options {
     bool compares;     // The result says whether the replicas differ.
     struct gr_scope scope;
     bool background; // The get is not counted as a client request.
+    bool is_ordered; // It is a client's, so it includes the coordinator (get_order.c).
     struct gr_span timeout;
     struct gr_get_sent sent;
     gr_term_stamp stamp; // This is 0 unless the answers should confirm a term (term-3).
@@ -102,8 +104,12 @@ void gr_get_batch_timer(struct gr_node *node, struct gr_call *call);
 // ---- put.c ----------------------------------------------------------------------------------
 
 enum gr_put_state {
-    GR_PUT_WAITING, // The put waits for its dot.
-    GR_PUT_SENT,    // The write has been sent to the replicas.
+    GR_PUT_QUEUED,    // The put waits for the earlier ones of its run.
+    GR_PUT_WAITING,   // It waits for its dot.
+    GR_PUT_READING,   // It reads the key first (put_dot-2).
+    GR_PUT_HOLDING,   // It has its dot, and waits for its run.
+    GR_PUT_DELEGATED, // It runs as a command, because its key is paged (put_dot-4).
+    GR_PUT_SENT,      // The write has been sent to the replicas.
 };
 
 // Describes a node that was sent the write, and the preference-list position that it may vote for.
@@ -113,12 +119,11 @@ struct gr_asked {
     struct gr_instant asked_at;
     uint8_t position;
     bool answered;
-    bool applied;      // The node has acknowledged, and its link has not gone down since.
-    bool is_stalled;   // The node's storage engine has stalled (sloppy_quorum-10).
-    bool has_reported; // The node has reported missed increments (reset-1).
-    bool stored;       // The node has acknowledged.
-    uint8_t keeps; // The other seats for which it was sent a hint, a bit each (sloppy_quorum-8).
-    bool durable;  // The node has synced the write, and sends no further answer.
+    bool applied;    // The node has acknowledged, and its link has not gone down since.
+    bool is_stalled; // The node's storage engine has stalled (sloppy_quorum-10).
+    bool stored;     // The node has acknowledged.
+    uint8_t keeps;   // The other seats for which it was sent a hint, a bit each (sloppy_quorum-8).
+    bool durable;    // The node has synced the write, and sends no further answer.
 };
 
 enum { GR_ASKED_MAX = 32 };
@@ -150,10 +155,16 @@ struct gr_put {
     uint16_t target;                // This owner was last asked for the dot.
     uint8_t tried, awaited;         // These positions were asked for the dot; these may yet answer.
     bool adopted;                   // Only this node may assign the dot (gr_put_adopt).
-    bool passes_agreement;          // put-8
-    bool blocked;                   // This node was asked for the dot, and the key is locked.
-    uint32_t resets;                // The reply waits for this many second writes (reset-2).
-    struct gr_pending pending;      // This delays later commands' replies until the put's (lock-4).
+    bool seeks;                     // It asks for the dot of the coordinator (put_dot-1).
+    bool is_blocked;                // The coordinator has sent a notice (gate-5).
+    bool is_signed;                 // This node has assigned the dot, although it is no owner.
+    bool has_read, is_paged;        // put_dot-2, put_dot-4
+    uint8_t avoided;                // The position of a coordinator that it has bypassed, as a bit.
+    struct gr_seek seek;
+    struct gr_run *run; // This is NULL once the put has left its run, or if it has none.
+    struct gr_list_node in_run;
+    struct gr_drawn held;      // GR_PUT_HOLDING: the dot, in the arena.
+    struct gr_pending pending; // This delays later commands' replies until the put's (lock-4).
     struct gr_quorum quorum;
     struct gr_context context; // The client gets back this context: what it saw, and the new dot.
     bool is_unconfirmed;       // A replica has another stamp than write.stamp.
@@ -171,29 +182,61 @@ struct gr_put {
     struct gr_seat seat[GR_REPLICAS_MAX];
 };
 
-// Obtains a dot for the write and sends the write to the key's owners. Copies `key` and `write`.
-void gr_put_start(struct gr_node *node, const struct gr_asker *asker, const struct gr_key *key,
-    const struct gr_write *write, struct gr_span timeout);
-// Sends a write that already has its dot to the key's owners, with the quorums of `quorums`. Copies
-// all arguments. The outcome is REJECTED if this call has sent nothing.
+// Returns a write with the identity, origin id and quorums of the request.
+struct gr_write gr_put_write(struct gr_node *node, const struct gr_request *request);
+// Copies `key` and `write` into a put that has no dot yet. Returns NULL if the write has been rejected.
+struct gr_put *gr_put_new(struct gr_node *node, const struct gr_asker *asker,
+    const struct gr_key *key, const struct gr_write *write, struct gr_span timeout);
+// Rejects a put that has not been sent and is in no run, and frees it.
+void gr_put_reject(struct gr_node *node, struct gr_put *put, enum gr_err err);
+// The deadline of a put that has been sent has passed.
+void gr_put_time_out(struct gr_node *node, struct gr_put *put);
+// Counts the votes, replies once the result is certain, and frees the put once no answer is
+// outstanding.
+void gr_put_count_votes(struct gr_node *node, struct gr_put *put);
+// Sends a write that has its dot to the key's owners, of which this node may be one. This may free the put.
+void gr_put_spread(struct gr_node *node, struct gr_put *put, const struct gr_dot *dot,
+    const struct gr_record *delta);
+// The same for a new put, with the quorums of `quorums`. Copies all arguments. The outcome is REJECTED if this call
+// has sent nothing.
 void gr_put_send(struct gr_node *node, const struct gr_asker *asker, const struct gr_key *key,
     const struct gr_write *quorums, const struct gr_dot *dot, const struct gr_record *delta,
     struct gr_span timeout);
+
+// ---- put_dot.c ------------------------------------------------------------------------------
+
+// Obtains a dot for the write and sends the write to the key's owners. Copies `key` and `write`.
+void gr_put_start(struct gr_node *node, const struct gr_asker *asker, const struct gr_key *key,
+    const struct gr_write *write, struct gr_span timeout);
 // Starts a put from a key operation that holds its latch (gr_keyop_to.turn). The put takes the
 // operation over. Returns false, and leaves the operation unchanged, if the put is rejected.
 bool gr_put_adopt(struct gr_node *node, const struct gr_asker *asker, struct gr_keyop *op,
     const struct gr_write *write, struct gr_span timeout);
-// Returns true if enough nodes are up for the write's quorums. Otherwise *ret is the rejection.
-bool gr_put_is_possible(struct gr_node *node, const struct gr_asker *asker, uint32_t partition,
-    const struct gr_preference *list, const struct gr_write *write, struct gr_result *ret);
 // Returns true if this node may assign dots as an owner in the preference list.
 bool gr_put_may_draw(const struct gr_node *node, const struct gr_preference *list);
 void gr_put_timer(struct gr_node *node, struct gr_call *call);
 void gr_put_on_link_down(struct gr_node *node, struct gr_call *call, uint16_t peer);
+void gr_put_on_silence(struct gr_node *node, struct gr_call *call, uint16_t peer);
 void gr_put_on_drawn(struct gr_node *node, uint16_t peer, const struct gr_message *message);
-// Counts the votes, replies once the result is certain, and frees the put once no answer is
-// outstanding.
-void gr_put_count_votes(struct gr_node *node, struct gr_put *put);
+// For run.c. The first two may free the put. They continue one that is QUEUED, and one that is HOLDING.
+void gr_put_ask(struct gr_node *node, struct gr_put *put);
+void gr_put_release(struct gr_node *node, struct gr_put *put);
+// The put gives back its reservation, or its place at the coordinator, and is QUEUED again.
+void gr_put_retract(struct gr_node *node, struct gr_put *put);
+
+// ---- run.c ----------------------------------------------------------------------------------
+
+// Appends a QUEUED put to the run that its write names. This may free the put.
+void gr_run_join(struct gr_node *node, struct gr_put *put);
+// run-1. Returns true if the put's write may be sent as soon as it has its dot.
+bool gr_run_is_ready(const struct gr_node *node, const struct gr_put *put);
+// These do nothing unless the put is in a run. It has begun to hold its dot; it must wait for its key; it has been
+// sent or has ended.
+void gr_run_on_dot(struct gr_node *node, struct gr_put *put);
+void gr_run_on_blocked(struct gr_node *node, struct gr_put *put);
+void gr_run_leave(struct gr_node *node, struct gr_put *put);
+void gr_run_timer(struct gr_node *node, struct gr_call *call);
+void gr_runs_deinit(struct gr_node *node);
 
 // ---- held.c ------------------------------------------------------------------------------------
 
@@ -235,18 +278,14 @@ bool gr_spread_waits_for_dot(struct gr_node *node, struct gr_put *put);
 struct gr_write gr_compose_copy(struct gr_arena *arena, const struct gr_write *write);
 // Returns the request for a dot that is sent to an owner. It borrows from the put.
 struct gr_draw gr_compose_draw(struct gr_put *put);
+// Returns the request of a plain SET. It borrows from the put.
+struct gr_request gr_compose_request(const struct gr_node *node, const struct gr_put *put);
 // Returns the record that every owner receives, in node->scratch. Assigns the dots of new shares.
 struct gr_record gr_compose(struct gr_node *node, struct gr_put *put, const struct gr_drawn *drawn);
 // Sends an empty write for an unused dot (put-4). Losing it leaves a gap in the partition clock
 // (dots-1). `put` may be NULL.
 void gr_compose_send_unused(struct gr_node *node, const struct gr_put *put,
     const struct gr_key *key, const struct gr_dot *dot);
-
-// ---- reset.c --------------------------------------------------------------------------------
-
-// Handles a replica's report of shares that the put has not reset. This may free the put.
-void gr_reset_on_report(
-    struct gr_node *node, struct gr_put *put, uint16_t peer, const struct gr_record *reported);
 
 // ---- ownerless.c ----------------------------------------------------------------------------
 
@@ -283,8 +322,6 @@ void gr_sloppy_on_link_down(struct gr_node *node, struct gr_put *put, uint16_t p
 void gr_sloppy_timer(struct gr_node *node, struct gr_put *put);
 // Returns true while a fallback node may still be asked, so the key and value must be kept.
 bool gr_sloppy_open(const struct gr_put *put);
-// reset-4. The put must keep its key.
-bool gr_sloppy_awaits_report(const struct gr_put *put);
 
 // ---- hint.c ---------------------------------------------------------------------------------
 
@@ -362,16 +399,6 @@ void gr_hint_filter_add(struct gr_node *node, const struct gr_key *key);
 void gr_hint_filter_clear(struct gr_node *node);
 void gr_hint_reads_deinit(struct gr_node *node);
 
-// ---- update.c -------------------------------------------------------------------------------
-
-// Returns a write with the identity, origin id and quorums of the request.
-struct gr_write gr_update_write(struct gr_node *node, const struct gr_request *request);
-// Starts a plain SET. `as_command` takes over if the key is paged.
-void gr_update_start(struct gr_node *node, const struct gr_asker *asker,
-    const struct gr_request *request, gr_as_command as_command);
-// Reconstructs the request of a plain SET. It borrows from the put.
-struct gr_request gr_update_request(const struct gr_node *node, const struct gr_put *put);
-
 // ---- flush.c --------------------------------------------------------------------------------
 
 // `agreed_max` is NULL, or has a number for each partition until the result (flush-5).
@@ -433,6 +460,9 @@ struct gr_attendance {
 };
 struct gr_attendance gr_put_attendance(struct gr_node *node, uint32_t partition,
     const struct gr_preference *list, const struct gr_write *write, const struct gr_need *need);
+// Returns true if enough nodes are up for the write's quorums. Otherwise *ret is the rejection.
+bool gr_put_is_possible(struct gr_node *node, const struct gr_asker *asker, uint32_t partition,
+    const struct gr_preference *list, const struct gr_write *write, struct gr_result *ret);
 uint8_t gr_put_needed(const struct gr_write *write, const struct gr_need *need);
 
 #endif

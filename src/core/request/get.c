@@ -27,7 +27,7 @@
 //   get-10  A get for the type or the TTL of a key needs no value, unless the key has increments. Those
 //       count only if the value is a number, and then they can have the TTL.
 //
-//   STEADY -> ASKING <-> AWAITS_OWNER, AWAITS_OTHERS
+//   STEADY -> ASKING <-> AWAITS_COORDINATOR, AWAITS_OWNER, AWAITS_OTHERS
 //               '-- a quorum, too few nodes, or the deadline --> REPLIED -- no answer is due --> repairs, freed
 //
 // Owns: the get. The states of the replicas are copied into its arena.
@@ -56,6 +56,10 @@ static enum outcome await_owner(struct gr_node *node, struct gr_get *get)
 
 static enum outcome conclude(struct gr_node *node, struct gr_get *get)
 {
+    if (gr_get_awaits_coordinator(get)) {
+        get->phase = GR_GET_AWAITS_COORDINATOR;
+        return WAITS;
+    }
     if (get->hinted != 0 && gr_get_needs_owner(node, get))
         return await_owner(node, get);
     if (gr_get_awaits_others(node, get)) {
@@ -66,6 +70,8 @@ static enum outcome conclude(struct gr_node *node, struct gr_get *get)
     if (get->bounded != NULL && !gr_get_bounded_suffices(node, get))
         return gr_read_quorum_is_met(&get->quorum) ? fail(node, get, GR_ERR_READ_QUORUM)
                                                    : CONTINUES;
+    if (gr_get_order_asks_last(node, get))
+        return CONTINUES;
     if (!gr_get_has_values(get))
         return gr_get_ask_for_values(node, get) ? CONTINUES : fail(node, get, GR_ERR_READ_QUORUM);
     gr_get_reply(node, get, GR_OK);
@@ -151,6 +157,8 @@ static enum outcome step(struct gr_node *node, struct gr_get *get)
         gr_get_check_unverified(node, get);
     if (get->bounded != NULL && gr_get_bounded_needs_source(node, get))
         return await_source(node, get);
+    if (gr_get_awaits_coordinator(get) && gr_get_order_step(node, get))
+        return CONTINUES;
     return seek_quorum(node, get);
 }
 
@@ -217,6 +225,8 @@ static void on_own_state(struct gr_node *node, const struct gr_keyop *op, enum g
         .clock = wants_clock ? &node->partition[op->partition].clock : NULL,
         .page_digests = op->pages == NULL ? NULL : op->pages->digest,
         .has_recency = get->bounded != NULL,
+        .is_ordered = op->is_ordered,
+        .age_us = op->is_ordered ? gr_changes_age_us(node, &op->key) : 0,
         .unverified = gr_unverified(node, op->partition),
         .marked = gr_node_may_have_missed(node, op->partition)};
     if (state.has_recency)
@@ -229,8 +239,16 @@ static bool is_wanted(struct gr_node *node, const struct gr_keyop *op)
     return gr_call_find(node, GR_CALL_GET, op->call) != NULL;
 }
 
+static void on_own_notice(struct gr_node *node, const struct gr_keyop *op)
+{
+    struct gr_get *get = gr_call_find(node, GR_CALL_GET, op->call);
+    (void)gr_get_take_answer(
+        node, get, node->config.self, GR_ERR_KEY_LOCKED, &(struct gr_msg_state){});
+}
+
 static const struct gr_get_local local = {
-    .replica = {.shown = on_own_state, .is_wanted = is_wanted}, .hints = on_own_hints};
+    .replica = {.blocked = on_own_notice, .shown = on_own_state, .is_wanted = is_wanted},
+    .hints = on_own_hints};
 
 void gr_get_on_silence(struct gr_node *node, struct gr_call *call, uint16_t peer)
 {
@@ -248,7 +266,10 @@ static void time_out(struct gr_node *node, struct gr_get *get)
     if (get->phase == GR_GET_REPLIED)
         repair_late(node, get);
     else
-        gr_get_reply(node, get, get->options.explain ? GR_OK : GR_ERR_READ_QUORUM);
+        gr_get_reply(node, get,
+            get->options.explain                                      ? GR_OK
+            : gr_get_awaits_coordinator(get) && get->order.is_blocked ? GR_ERR_KEY_LOCKED
+                                                                      : GR_ERR_READ_QUORUM);
     gr_call_free(node, &get->call);
 }
 
@@ -332,6 +353,7 @@ void gr_get_start(struct gr_node *node, const struct gr_asker *asker, const stru
             gr_get_fail_position(get, i, GR_ERR_LOADING);
     if (options->bound != NULL)
         gr_get_bounded_init(node, get);
+    gr_get_order_init(node, get);
     gr_get_steady_start(node, get);
     gr_call_account(node, &get->call);
     if (get->phase != GR_GET_STEADY)

@@ -10,7 +10,8 @@ enum gr_get_phase {
     GR_GET_STEADY,        // The fast path applies so far (get_steady.c).
     GR_GET_AWAITS_OWNER,  // Only hints have answered (get-9). This is checked again at retry_at.
     GR_GET_AWAITS_OTHERS, // R is met (missed-3). This is checked again at retry_at.
-    GR_GET_REPLIED,       // Further answers only serve read repair.
+    GR_GET_AWAITS_COORDINATOR, // R is met (get_order-1).
+    GR_GET_REPLIED,            // Further answers only serve read repair.
 };
 
 enum { GR_GET_FALLBACKS_MAX = 32 };
@@ -58,6 +59,17 @@ struct gr_get_extras {
     uint8_t clocks;                          // positions that have a clock, a bit each
 };
 
+// The state of get_order.c.
+struct gr_get_order {
+    struct gr_seek seek;
+    struct gr_instant resumes_at; // after a pause of the search
+    struct gr_instant changed_at; // from the coordinator's latest answer
+    int position;                 // of the owner that is asked as the coordinator, or -1
+    bool is_active;               // The get has not given up on a coordinator.
+    bool is_blocked;              // The coordinator has sent a notice (gate-5).
+    bool has_asked_last;          // get_order-2
+};
+
 // Receives the answers of this node, as an owner and as a fallback node.
 struct gr_get_local {
     struct gr_keyop_to replica;
@@ -74,6 +86,7 @@ struct gr_get {
     struct gr_get_options options;
     struct gr_read_quorum quorum;
     enum gr_get_phase phase;
+    struct gr_get_order order;
     enum gr_err refusal;            // If set, a replica's error ends the get.
     struct gr_get_bounded *bounded; // This is NULL unless the get is a bounded read.
     bool is_advancing;              // gr_get_advance is running.
@@ -175,6 +188,37 @@ struct gr_instant gr_get_last_heard(const struct gr_node *node, const struct gr_
 // Returns the time of the next hedge or retry, or else the deadline.
 struct gr_instant gr_get_due_at(const struct gr_node *node, const struct gr_get *get);
 
+// ---- get_order.c -----------------------------------------------------------------------------
+
+// coordinator-5. A read with that quorum includes the coordinator.
+bool gr_get_is_ordered(
+    const struct gr_node *node, uint32_t partition, const struct gr_preference *list, uint8_t r);
+void gr_get_order_init(const struct gr_node *node, struct gr_get *get);
+// Asks the next candidate, or gives up. Returns false if nothing was to be done.
+bool gr_get_order_step(struct gr_node *node, struct gr_get *get);
+// The owner of the position has answered or failed. Returns false if that was only a notice.
+bool gr_get_order_on_answer(struct gr_node *node, struct gr_get *get, uint8_t position,
+    enum gr_err status, const struct gr_msg_state *state);
+// get_order-2. `merged` is up to date. Returns true if the coordinator has been asked again.
+bool gr_get_order_asks_last(struct gr_node *node, struct gr_get *get);
+// get_order-3. Sets result->changed_at, once the result has its value.
+void gr_get_order_describe(
+    const struct gr_node *node, struct gr_instant changed_at, struct gr_result *result);
+// Returns the `changed_at` of the merged answers, or 0.
+struct gr_instant gr_get_order_end(struct gr_node *node, const struct gr_get *get);
+
+// get_order-1.
+static inline bool gr_get_awaits_coordinator(const struct gr_get *get)
+{
+    return get->order.is_active && !gr_get_has_answer(get, get->order.position);
+}
+
+// The question to that position is for the coordinator.
+static inline bool gr_get_asks_coordinator(const struct gr_get *get, int position)
+{
+    return get->order.is_active && get->order.position == position;
+}
+
 // ---- get_reply.c -----------------------------------------------------------------------------
 
 // Sets get->merged. `anyhow` says that there will be no quorum.
@@ -188,9 +232,10 @@ void gr_get_repair(struct gr_node *node, const struct gr_get *get);
 
 // ---- get_steady.c ----------------------------------------------------------------------------
 
-// The position of the owner that the fast path asks; -1 if the fast path does not apply.
-int gr_get_steady_peer(
-    const struct gr_node *node, uint32_t partition, const struct gr_preference *list);
+// The position of the owner that the fast path asks; -1 if the fast path does not apply. `coordinator` is a position
+// whose owner must answer, or -1.
+int gr_get_steady_peer(const struct gr_node *node, uint32_t partition,
+    const struct gr_preference *list, int coordinator);
 // Enters GR_GET_STEADY if the fast path applies.
 void gr_get_steady_start(struct gr_node *node, struct gr_get *get);
 // Sets get->merged and returns true if the other owner shows the same siblings as this node.
@@ -205,6 +250,8 @@ void gr_combine_on_pages(struct gr_get *get, uint8_t position, const uint64_t *d
 void gr_combine_on_hint_dots(struct gr_get *get, const struct gr_clock *dots);
 // The merge of the answers and the hints within the scope, in node->scratch. Its totals are not exact.
 struct gr_record gr_combine_parts(struct gr_node *node, const struct gr_get *get);
+// Both have the same siblings and the same elements, also among those that they omit.
+bool gr_combine_is_same(const struct gr_record *a, const struct gr_record *b);
 // The answers so far need more than the ordinary merge.
 bool gr_combine_applies(const struct gr_get *get);
 // `anyhow`: there will be no quorum. *ret is in node->scratch, and borrows from the answers.

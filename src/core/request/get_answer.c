@@ -93,15 +93,21 @@ static enum gr_get_taken take_from_owner(struct gr_node *node, struct gr_get *ge
     if (status == GR_OK && (get->quorum.owing >> position & 1) &&
         !gr_record_complete(&state->record))
         return GR_GET_IGNORED; // get-6. This answers an earlier question.
-    if (member != node->config.self)
+    bool has_waited = get->order.is_blocked && get->order.position == position;
+    if (member != node->config.self && (has_waited || status == GR_ERR_KEY_LOCKED))
+        gr_reach_alive(node, member);
+    else if (member != node->config.self)
         gr_peer_answered(node, member, GR_ASK_READ, get->asked_at[position]);
+    if (!gr_get_order_on_answer(node, get, position, status, state))
+        return GR_GET_IGNORED;
     if (status != GR_OK) {
         take_failure(node, get, position, status);
         return GR_GET_RECORDED;
     }
     take_details(get, position, state);
     gr_read_quorum_set(&get->quorum, position, GR_READ_ANSWERED);
-    if (get->phase == GR_GET_STEADY && gr_get_steady_end(node, get, &state->record))
+    if (get->phase == GR_GET_STEADY && !gr_get_awaits_coordinator(get) &&
+        gr_get_steady_end(node, get, &state->record))
         return GR_GET_MERGED;
     get->record[position] = gr_record_copy(&get->call.arena, &state->record, false);
     gr_call_account(node, &get->call);

@@ -25,6 +25,7 @@ struct read {
     struct gr_instant since;
     struct gr_scope scope;
     bool describes;
+    bool is_ordered, asks_coordinator; // The latter: the peer is the coordinator.
 };
 
 struct batch {
@@ -57,13 +58,15 @@ static void start_get(struct gr_node *node, const struct batch *batch, uint32_t 
         .counted = sent || batch->read[i].scope.count == 0,
         .bare = batch->read[i].describes,
         .describes = batch->read[i].describes,
+        .is_ordered = batch->read[i].is_ordered,
         .timeout = batch->call.timeout};
     options.scope.all |= sent;
     if (sent)
         options.sent = (struct gr_get_sent){.id = batch->call.id + 1 + i,
             .fingerprint = batch->fingerprint[i],
             .at = batch->sent_at,
-            .member = batch->peer};
+            .member = batch->peer,
+            .is_ordered = batch->read[i].asks_coordinator};
     struct gr_instant counted = node->counted;
     node->counted = batch->call.begun; // its timeout has been running since then
     gr_get_start(node, &asker, &batch->key[i], &options);
@@ -117,6 +120,8 @@ static void send_batch(struct gr_node *node, struct batch *batch)
         .match = {.key_list = batch->key,
             .fingerprint_list = batch->fingerprint,
             .key_count = batch->count}};
+    for (uint32_t i = 0; i < batch->count; i++)
+        message.match.ordered |= (uint64_t)batch->read[i].asks_coordinator << i;
     if (batch->count == 0 || !gr_node_send(node, batch->peer, &message)) {
         dissolve(node, batch, false);
         return;
@@ -159,13 +164,17 @@ bool gr_get_batch_add(struct gr_node *node, const struct gr_request *request)
         return false;
     uint32_t partition = gr_ring_partition(node->ring, request->key.slot);
     struct gr_preference list = gr_holder_readers(node, partition);
-    int position = gr_get_steady_peer(node, partition, &list);
-    if (position < 0)
+    bool is_ordered =
+        gr_request_is_ordered(request) && gr_get_is_ordered(node, partition, &list, 2);
+    int coordinator = is_ordered ? gr_seek_first(node, partition, &list) : -1;
+    int position = gr_get_steady_peer(node, partition, &list, coordinator);
+    if (position < 0 || (is_ordered && coordinator < 0))
         return false;
     struct batch *batch = open_batch(node, list.voter[position]);
     struct gr_arena *arena = &batch->call.arena;
-    batch->read[batch->count] = (struct read){
-        request->ticket, node->arrived, gr_scope_copy(arena, &request->scope), request->describes};
+    batch->read[batch->count] =
+        (struct read){request->ticket, node->arrived, gr_scope_copy(arena, &request->scope),
+            request->describes, is_ordered, position == coordinator};
     batch->key[batch->count++] = gr_key_copy(arena, &request->key);
     gr_call_account(node, &batch->call);
     if (batch->count == node->config.read_batch_max)
@@ -176,7 +185,7 @@ bool gr_get_batch_add(struct gr_node *node, const struct gr_request *request)
 // ---- replies ---------------------------------------------------------------------------------
 
 // get_batch-1. False: the cached record has changed.
-static bool answer(struct gr_node *node, const struct batch *batch, uint32_t i)
+static bool answer(struct gr_node *node, const struct batch *batch, uint32_t i, uint32_t age_us)
 {
     struct gr_record stored;
     if (gr_replica_fingerprint(node, &batch->key[i], GR_CACHE_WHOLE, &stored) !=
@@ -192,6 +201,10 @@ static bool answer(struct gr_node *node, const struct batch *batch, uint32_t i)
     gr_probe(&node->probes, GR_PROBE_GET_BATCHED);
     node->stats.gets++;
     gr_get_show(node, &stored, &result);
+    if (batch->read[i].is_ordered && !batch->read[i].asks_coordinator)
+        age_us = gr_changes_age_us(node, &batch->key[i]);
+    if (batch->read[i].is_ordered)
+        gr_get_order_describe(node, gr_changes_time(node, age_us), &result);
     if (batch->read[i].scope.section != NULL) {
         result.key = &batch->key[i];
         gr_get_select(node, &batch->read[i].scope, &result);
@@ -211,8 +224,10 @@ static void confirm(struct gr_node *node, uint16_t peer, uint64_t id)
     gr_assert(own >= 0 && other >= 0);
     if (!(get->quorum.asked >> other & 1))
         return;
-    // The mark of the peer is unknown (missed-3).
-    struct gr_msg_state same = {.record = get->record[own], .marked = true};
+    // The age of the key is unknown, and so is the mark of a peer that is not the coordinator (missed-3).
+    bool is_ordered = get->options.sent.is_ordered;
+    struct gr_msg_state same = {
+        .record = get->record[own], .marked = !is_ordered, .is_ordered = is_ordered};
     get->is_confirmed = gr_get_has_answer(get, own) &&
                         gr_merkle_fingerprint(&same.record) == get->options.sent.fingerprint;
     if (get->is_confirmed) {
@@ -229,8 +244,11 @@ void gr_get_batch_on_matched(struct gr_node *node, uint16_t peer, const struct g
     uint64_t matched = message->matched.bits;
     if (batch != NULL && batch->peer == peer && !batch->link.in) {
         gr_cache_prefetch(node, batch->key, batch->count);
-        for (uint32_t i = 0; i < batch->count; i++) {
-            if ((matched >> i & 1) && answer(node, batch, i))
+        for (uint32_t i = 0, aged = 0; i < batch->count; i++) {
+            bool has_age = (matched >> i & 1) && batch->read[i].asks_coordinator &&
+                           aged < message->matched.age_count;
+            uint32_t age_us = has_age ? message->matched.age_list[aged++] : 0;
+            if ((matched >> i & 1) && answer(node, batch, i, age_us))
                 matched &= ~(UINT64_C(1) << i);
             else
                 start_get(node, batch, i, true);

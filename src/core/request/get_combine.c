@@ -102,7 +102,7 @@ bool gr_combine_applies(const struct gr_get *get)
 
 // ---- one answer that includes the others (get_combine-1) -------------------------------------
 
-static bool is_same(const struct gr_record *a, const struct gr_record *b)
+bool gr_combine_is_same(const struct gr_record *a, const struct gr_record *b)
 {
     bool same = a->count == b->count && gr_folder_census(a).digest == gr_folder_census(b).digest;
     for (uint32_t i = 0; i < a->count && same; i++)
@@ -144,7 +144,7 @@ static bool includes_all(
     bool includes = get->hinted == 0 || includes_clock(clock, hinted_dots(get));
     for (int i = 0; i < get->list.n && includes; i++)
         includes = !gr_get_has_answer(get, i) || record == &get->record[i] ||
-                   (record != NULL && is_same(record, &get->record[i])) ||
+                   (record != NULL && gr_combine_is_same(record, &get->record[i])) ||
                    includes_clock(clock, clock_of(get, i));
     return includes;
 }

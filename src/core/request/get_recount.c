@@ -263,6 +263,7 @@ static void finish(struct gr_node *node, struct recount *recount, struct gr_resu
         gr_get_show(node, &nothing, result);
     }
     result->key = &recount->key;
+    result->changed_at.ns = asked->is_ordered ? node->now.ns : 0; // get_order-3
     if (result->err == GR_OK && recount->call.asker.kind == GR_ASKER_CLIENT)
         gr_get_select(node, &asked->scope, result);
     node->long_recounts -= recount->is_long;
@@ -328,6 +329,7 @@ void gr_recount_start(struct gr_node *node, const struct gr_get *get, gr_get_sta
     recount->key = gr_key_copy(arena, &get->key);
     recount->read = read;
     recount->options = get->options;
+    recount->options.is_ordered = get->order.is_active;
     recount->options.scope = gr_scope_copy(arena, &get->options.scope);
     if (get->options.bound != NULL) {
         recount->bound = *get->options.bound;

@@ -151,6 +151,7 @@ void gr_get_reply(struct gr_node *node, struct gr_get *get, enum gr_err err)
     bool merged = err == GR_OK && !get->options.explain;
     gr_assert(!merged || gr_get_has_values(get)); // get-2
     gr_assert(!merged || gr_read_quorum_is_met(quorum) || !GR_RULE(node, ONE_READ));
+    struct gr_instant changed_at = merged ? gr_get_order_end(node, get) : (struct gr_instant){};
     get->phase = GR_GET_REPLIED;
     uint8_t owners = gr_need_bits(quorum->answered);
     if (err == GR_ERR_READ_QUORUM && get->options.anyhow) {
@@ -187,6 +188,7 @@ void gr_get_reply(struct gr_node *node, struct gr_get *get, enum gr_err err)
         add_views(node, get, &result);
     else if (err == GR_OK && !add_value(node, get, &result))
         return;
+    gr_get_order_describe(node, changed_at, &result);
     node->stats.reads_degraded += result.degraded;
     if (get->is_confirmed)
         result.record.context = GR_CONTEXT_NOTHING;

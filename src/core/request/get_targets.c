@@ -106,8 +106,15 @@ struct gr_instant gr_get_due_at(const struct gr_node *node, const struct gr_get 
     for (int i = 0; i < get->fallback_count; i++)
         if (get->fallback[i].is_open)
             bring_forward(node, &due, fallback_hedge_at(node, get, &get->fallback[i]));
-    if (get->disputed != 0 || get->phase != GR_GET_ASKING)
+    if (get->disputed != 0 || get->phase == GR_GET_AWAITS_OWNER ||
+        get->phase == GR_GET_AWAITS_OTHERS)
         due.ns = GR_MIN(due.ns, get->retry_at.ns);
+    if (gr_get_awaits_coordinator(get)) {
+        bring_forward(node, &due, gr_seek_ends_at(node, &get->order.seek));
+        bring_forward(node, &due,
+            get->order.position < 0 ? get->order.resumes_at
+                                    : gr_get_hedge_at(node, get, (uint8_t)get->order.position));
+    }
     return due;
 }
 
@@ -121,6 +128,7 @@ static bool read_peer(struct gr_node *node, const struct gr_get *get, uint16_t m
         .key = get->key,
         .read = {.without_values = bare,
             .bounded = get->bounded != NULL,
+            .is_ordered = gr_get_asks_coordinator(get, gr_preference_voted(&get->list, member)),
             .stamp = get->options.stamp,
             .wants_agreed = get->options.wants_agreed,
             .scope = get->options.scope}};
@@ -129,7 +137,8 @@ static bool read_peer(struct gr_node *node, const struct gr_get *get, uint16_t m
     return gr_node_send(node, member, &message);
 }
 
-static bool read_own_replica(struct gr_node *node, const struct gr_get *get, bool bare)
+static bool read_own_replica(
+    struct gr_node *node, const struct gr_get *get, uint8_t position, bool bare)
 {
     gr_assert(get->is_advancing); // A cached key is answered at once.
     struct gr_keyop *op = gr_keyop_new(node, GR_KEYOP_READ, &get->key, 0);
@@ -138,6 +147,8 @@ static bool read_own_replica(struct gr_node *node, const struct gr_get *get, boo
     op->to = &get->local->replica;
     op->call = get->call.id;
     op->bare = bare;
+    op->is_ordered =
+        gr_get_asks_coordinator(get, position) && gr_coordinator_accepts(node, get->partition);
     op->wants_pages = get->options.scope.flags & GR_SCOPE_PAGES;
     op->scope = gr_scope_copy(&op->arena, &get->options.scope);
     return gr_replica_submit(node, op) == GR_OK;
@@ -148,6 +159,7 @@ bool gr_get_ask(struct gr_node *node, struct gr_get *get, uint8_t position, bool
     uint16_t member = get->list.voter[position];
     gr_assert(get->list.held >> position & 1); // holder-1
     gr_read_quorum_set(&get->quorum, position, GR_READ_ASKED);
+    get->disputed &= (uint8_t)~(1U << position);
     get->asked_at[position] = node->now;
     if (get->options.coordinates && node->peer[member].was_slow) {
         gr_assert(member != node->config.self); // get_targets-3
@@ -155,7 +167,7 @@ bool gr_get_ask(struct gr_node *node, struct gr_get *get, uint8_t position, bool
     }
     bool self = member == node->config.self;
     get->summaries |= (uint8_t)((!self && bare && get->summarizes) << position);
-    if (self ? read_own_replica(node, get, bare) : read_peer(node, get, member, bare))
+    if (self ? read_own_replica(node, get, position, bare) : read_peer(node, get, member, bare))
         return true;
     gr_get_fail_position(get, position, GR_ERR_BUSY);
     get->asked_values &= bare;
@@ -224,8 +236,12 @@ void gr_get_repeat_questions(struct gr_node *node, const struct gr_get *get)
 bool gr_get_awaits_others(struct gr_node *node, struct gr_get *get)
 {
     const struct gr_read_quorum *quorum = &get->quorum;
-    bool all_marked = (get->unmarked & quorum->answered) == 0;
-    struct gr_instant until = {all_marked ? get->call.asker.waits_until.ns : 0};
+    int coordinator = get->options.coordinates ? gr_preference_voted(&get->list, node->config.self)
+                      : get->order.is_active   ? get->order.position
+                                               : -1;
+    bool is_marked = (get->unmarked & quorum->answered) == 0 ||
+                     (gr_get_has_answer(get, coordinator) && !(get->unmarked >> coordinator & 1));
+    struct gr_instant until = {is_marked ? get->call.asker.waits_until.ns : 0};
     if (quorum->voted != 0 && gr_need_bits(quorum->answered) < get->options.majority) // execute-1
         until.ns = GR_MAX(until.ns, get->call.begun.ns + node->config.failover_timeout.ns);
     until.ns = GR_MIN(until.ns, get->call.deadline.ns);

@@ -70,7 +70,7 @@ static void hold_put_reply(
     held->write.context = gr_context_copy(arena, &put->context);
     held->write.id = held->write.origin.id = gr_node_request_id(node, (struct gr_request_id){0});
     held->write.is_repeat = true;
-    held->write.read_first = NULL;
+    held->write.run = (struct gr_run_tag){};
     held->write_timeout = put->timeout;
     held->first_put = put->call.id;
     gr_result_copy(arena, result, &held->result);

@@ -233,17 +233,6 @@ bool gr_sloppy_open(const struct gr_put *put)
     return false;
 }
 
-bool gr_sloppy_awaits_report(const struct gr_put *put)
-{
-    if (!put->write.plain ||
-        put->quorum.primary >= GR_MIN(gr_need_total(&put->need), put->list.n / 2 + 1))
-        return false;
-    for (const struct gr_asked *asked = put->asked; asked < put->asked + put->asked_count; asked++)
-        if (!asked->answered && asked->member == put->list.voter[asked->position])
-            return true;
-    return false;
-}
-
 // When another way is tried for the seat.
 static struct gr_instant due_at(
     const struct gr_node *node, const struct gr_put *put, const struct gr_seat *seat)

@@ -81,6 +81,8 @@ struct gr_start *gr_start_next(
     if (overdue != NULL &&
         now.ns - overdue->arrived.ns > scheduler->queue_wait_max.ns) // start_queue-4
         return overdue;
+    if (fresh != NULL && fresh->request->run.continues) // run-5
+        return fresh;
     if (is_full(scheduler))
         return NULL;
     bool has_turn = scheduler->starts >= OVERDUE_PART - 1;

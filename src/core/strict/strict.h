@@ -129,6 +129,7 @@ bool gr_voter_holds_key(struct gr_node *node, const struct gr_key *key);
 // ---- upkeep.c ----------------------------------------------------------------------------------
 
 void gr_upkeep_timer(struct gr_node *node);
+void gr_upkeep_bid_timer(struct gr_node *node);
 // The ring has changed, or the node has loaded its store.
 void gr_upkeep_soon(struct gr_node *node);
 void gr_upkeep_on_ballot(struct gr_node *node, uint16_t peer, const struct gr_message *message);

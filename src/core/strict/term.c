@@ -88,7 +88,7 @@ static void end_upkeep(struct gr_node *node, struct gr_term *term)
 // term-2.
 void gr_term_end(struct gr_node *node, struct gr_term *term, enum gr_err err)
 {
-    struct gr_strict_partition *at = gr_strict_of(node, term->partition);
+    struct gr_coordination *at = &node->partition[term->partition].coordination;
     *slot_of(node, term->partition, term->use) = NULL;
     if (term->use != GR_USE_SITE && term->stage != GR_TERM_SERVES &&
         err != GR_ERR_NOT_COORDINATOR) {
@@ -519,8 +519,9 @@ bool gr_term_is_yielding(struct gr_node *node, uint32_t partition, enum gr_term_
 }
 
 // Another election would find no majority either, and would only delay the merged commands.
-static bool has_just_failed(const struct gr_node *node, const struct gr_strict_partition *at)
+static bool has_just_failed(const struct gr_node *node, uint32_t partition)
 {
+    const struct gr_coordination *at = &node->partition[partition].coordination;
     return at->failed.ns != 0 && at->failed_marks == node->missed.marks &&
            node->now.ns - at->failed.ns < node->config.failover_timeout.ns / 4;
 }
@@ -541,7 +542,7 @@ enum gr_err gr_term_enter(struct gr_node *node, uint32_t partition,
     if (!candidacy->is_urgent && !gr_election_is_fit(node, partition, candidacy->use,
                                      gr_strict_state_settled(&at->row.state)))
         return GR_ERR_NOT_COORDINATOR;
-    if (term == NULL && candidacy->use == GR_USE_ORDINARY && has_just_failed(node, at))
+    if (term == NULL && candidacy->use == GR_USE_ORDINARY && has_just_failed(node, partition))
         return GR_ERR_STRICT_QUORUM;
     if (term == NULL)
         term = gr_term_begin(node, partition, candidacy, false);

@@ -13,16 +13,13 @@ struct gr_strict_partition {
     struct gr_instant accepted; // when its state last changed
     struct gr_term *term;       // or NULL
     struct gr_term *site_term;  // election-7, or NULL
-    // election-4. When an election last found no majority, and node->missed.marks at that time.
-    struct gr_instant failed;
-    uint32_t failed_marks;
-    struct gr_instant due;  // upkeep-2; 0: no term is wanted
-    uint64_t highest_epoch; // the number of the latest promise that any vote has shown
-    bool is_corrupt;        // the row on the disk (voter-3)
-    bool is_refusing;       // restart-1
-    bool accepts_loss;      // restart-3
-    bool wants_exchange;    // election-5,
-    uint16_t source;        // with this member
+    struct gr_instant due;      // upkeep-2; 0: no term is wanted
+    uint64_t highest_epoch;     // the number of the latest promise that any vote has shown
+    bool is_corrupt;            // the row on the disk (voter-3)
+    bool is_refusing;           // restart-1
+    bool accepts_loss;          // restart-3
+    bool wants_exchange;        // election-5,
+    uint16_t source;            // with this member
 };
 
 // It exists once the node has met a pattern, a voter row or a ballot.

@@ -112,6 +112,27 @@ static bool look_at(struct gr_node *node, uint32_t partition)
     return true;
 }
 
+// coordinator-3. No request waits for these elections.
+void gr_upkeep_bid_timer(struct gr_node *node)
+{
+    bool is_able =
+        node->config.service == GR_SERVICE_READY && node->store == GR_OK && !node->low_space;
+    for (uint32_t p = 0; p < node->ring->partitions; p++) {
+        struct gr_coordination *own = &node->partition[p].coordination;
+        if (!own->wants_bid)
+            continue;
+        own->wants_bid = false;
+        struct gr_preference list = gr_holder_list(node, p);
+        struct gr_candidacy candidacy = {.use = GR_USE_ORDINARY,
+            .avoided = gr_election_avoided(node, &list),
+            .is_preferred = own->is_preferred};
+        const struct gr_strict_partition *at = gr_strict_of(node, p);
+        if (is_able && at->term == NULL &&
+            gr_election_is_fit(node, p, GR_USE_ORDINARY, gr_strict_state_settled(&at->row.state)))
+            (void)gr_term_begin(node, p, &candidacy, false);
+    }
+}
+
 void gr_upkeep_timer(struct gr_node *node)
 {
     bool has_more = !node->begun;

@@ -254,8 +254,11 @@ static void take(struct gr_node *node, uint32_t partition, const struct gr_ballo
     struct gr_strict_partition *at = gr_strict_of(node, partition);
     bool promises = gr_epoch_compare(ballot->epoch, at->row.promised) > 0;
     bool accepts = ballot->state != NULL && gr_strict_state_is_later(ballot->state, &at->row.state);
-    if (promises)
+    if (promises) {
+        gr_coordinator_on_promise(node, partition, gr_epoch_member(node, at->row.promised),
+            gr_epoch_member(node, ballot->epoch));
         at->row.promised = ballot->epoch;
+    }
     if (accepts) {
         keep_state(node, at, ballot->state);
         gr_upkeep_wake(node, UPKEEP_MS);

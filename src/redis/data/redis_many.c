@@ -1,8 +1,7 @@
 // Redis commands on multiple keys, and FLUSHDB and FLUSHALL.
 //
-// The core has no multi-key operation. MGET is one GET per key and MSET is one SET per key, and
-// each succeeds or fails independently. The first error ends the command, and its text states how
-// many keys were processed.
+// MGET is one GET per key and MSET is one SET per key. redis_order.c makes them atomic. After a failure, each
+// key succeeds or fails on its own. The first error ends the command, and its text states how many keys were processed.
 //
 // MSETNX runs as a transaction. A flush is a single request.
 //

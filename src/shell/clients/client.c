@@ -558,6 +558,14 @@ void gr_clients_acked(struct gr_server *server, uint64_t ticket, uint8_t acks, u
     touch(client);
 }
 
+void gr_clients_ordered(struct gr_server *server, uint64_t ticket)
+{
+    struct gr_client *client = find(&server->clients, (uint32_t)(ticket >> 32));
+    if (client != NULL && !client->stream.closing &&
+        gr_redis_ordered(client->commands, ticket & UINT32_MAX))
+        touch(client);
+}
+
 static void take_withheld(struct gr_client *client)
 {
     struct gr_writer input = client->withheld;

@@ -133,6 +133,7 @@ static bool ask(lua_State *lua)
         return false;
     const struct gr_reply *reply =
         parse_reply(lua, gr_script_call(lua, word, (uint32_t)lua_gettop(lua)));
+    lua_settop(lua, 0); // The arguments may fill the stack.
     if (reply == NULL)
         return refuse_size(lua, "ERR the reply is too large for a script");
     push_reply(lua, reply);

@@ -32,7 +32,7 @@ void gr_roster_agreed(const struct gr_server *server, enum gr_agreed_key key, st
 void gr_roster_learned_agreed(const struct gr_fact *fact)
 {
     struct gr_agreed agreed;
-    if (fact->key == GR_AGREED_RETIRED || fact->key == GR_AGREED_CHOSEN_N)
+    if (gr_agreed_is_retired(fact->key) || fact->key == GR_AGREED_CHOSEN_N)
         return;
     enum gr_agreed_key key = 1;
     while (key < GR_AGREED_KEYS && gr_agreed_info(key)->number != fact->key)

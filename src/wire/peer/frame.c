@@ -63,15 +63,12 @@ enum { ACK_DURABLE = 1, ACK_REPORT = 2, ACK_FURTHER = 4, ACK_OTHER_STAMP = 8 };
 
 GR_FRAME_WRITE(ack)
 {
-    gr_write_u8(out->writer, m->ack.durable | (m->ack.report.count > 0 ? ACK_REPORT : 0) |
-                                 (m->ack.further_count > 0 ? ACK_FURTHER : 0) |
+    gr_write_u8(out->writer, m->ack.durable | (m->ack.further_count > 0 ? ACK_FURTHER : 0) |
                                  (m->ack.has_other_stamp ? ACK_OTHER_STAMP : 0));
     if (m->ack.further_count > 0)
         gr_write_u8(out->writer, (uint8_t)(m->ack.further_count - 1));
     for (uint32_t i = 0; i < m->ack.further_count; i++)
         gr_write_u64(out->writer, m->ack.further_list[i]);
-    if (m->ack.report.count > 0)
-        gr_field_write_record(out, &m->ack.report, false);
 }
 
 GR_FRAME_READ(ack)
@@ -86,10 +83,8 @@ GR_FRAME_READ(ack)
             list[i] = gr_read_u64(&in->reader);
         m->ack.further_list = list;
     }
-    if (!(flags & ACK_REPORT))
-        return;
-    m->ack.report = gr_field_read_record(in, GR_FIELD_VALUES_ALL);
-    in->reader.bad |= m->ack.report.count == 0;
+    if (flags & ACK_REPORT) // Only peer protocol 8 sends it.
+        (void)gr_field_read_record(in, GR_FIELD_VALUES_ALL);
 }
 
 GR_FRAME_WRITE(repair)
@@ -271,6 +266,7 @@ static bool write_message(struct gr_writer *out, const struct gr_frame_open *fra
     gr_write_varint(out, m->deadline_ms);
     struct gr_field_out fields;
     gr_field_out_init(&fields, out, GR_FRAME_ITEMS_MAX);
+    fields.version = version;
     write_fields(&fields, m);
     if (floors)
         gr_frame_write_floors(&fields, &m->floors);
@@ -508,6 +504,7 @@ enum gr_err gr_frame_next(
     else
         read_further(from, reader, ret);
     ret->deadline_ms = (uint32_t)gr_field_read_varint(&in, UINT32_MAX);
+    in.version = from->version;
     read_fields(&in, ret);
     if (floors)
         ret->floors = gr_frame_read_floors(&in);

@@ -30,7 +30,7 @@ enum {
     ANYHOW = 1 << 3,
     COUNTED = 1 << 4,
     BARE = 1 << 5,
-    // Protocol 8 may set 1 << 6 to ask for a shared lock. It gets an exclusive one.
+    ONLY_READS = 1 << 6, // Protocol 8 asks for a shared lock with it, and gets an exclusive one.
     IGNORES_STRING = 1 << 7,
     // COMMIT
     KEEPS_LOCK = 1 << 0,
@@ -273,7 +273,8 @@ GR_FRAME_WRITE(command)
         gr_write_u8(w, bit(has_scope(request), HAS_SCOPE) | bit(command->has_lock, HAS_LOCK) |
                            bit(command->has_others, HAS_OTHERS) | bit(command->anyhow, ANYHOW) |
                            bit(command->counted, COUNTED) | bit(command->bare, BARE) |
-                           bit(command->ignores_string, IGNORES_STRING));
+                           bit(command->ignores_string, IGNORES_STRING) |
+                           bit(command->only_reads, ONLY_READS));
         if (has_scope(request))
             gr_field_write_scope(out, &request->scope);
         write_replica(out, command->replica);
@@ -300,6 +301,7 @@ static void read_lock(struct gr_field_in *in, struct gr_command *command)
     command->age = gr_read_u64(&in->reader);
     uint8_t flags = gr_read_u8(&in->reader);
     command->ignores_string = flags & IGNORES_STRING;
+    command->only_reads = flags & ONLY_READS;
     command->bare = flags & BARE;
     command->has_lock = flags & HAS_LOCK;
     command->has_others = flags & HAS_OTHERS;
@@ -396,6 +398,8 @@ GR_FRAME_WRITE(match)
         gr_field_write_key(out, &m->match.key_list[i]);
         gr_write_u64(out->writer, m->match.fingerprint_list[i]);
     }
+    if (out->version >= GR_SPOKEN_ORDER)
+        gr_write_varint(out->writer, m->match.ordered);
 }
 
 GR_FRAME_READ(match)
@@ -412,16 +416,29 @@ GR_FRAME_READ(match)
     }
     m->match.key_list = key;
     m->match.fingerprint_list = fingerprint;
+    m->match.ordered = in->version >= GR_SPOKEN_ORDER ? gr_read_varint(&in->reader) : 0;
 }
 
 GR_FRAME_WRITE(matched)
 {
     gr_write_u64(out->writer, m->matched.bits);
+    if (out->version < GR_SPOKEN_ORDER)
+        return;
+    gr_write_u8(out->writer, (uint8_t)m->matched.age_count);
+    for (uint32_t i = 0; i < m->matched.age_count; i++)
+        gr_write_u32(out->writer, m->matched.age_list[i]);
 }
 
 GR_FRAME_READ(matched)
 {
     m->matched.bits = gr_read_u64(&in->reader);
+    if (in->version < GR_SPOKEN_ORDER)
+        return;
+    m->matched.age_count = gr_field_read_u8(in, GR_MATCH_KEYS_MAX);
+    uint32_t *age_us = gr_arena_array(in->arena, uint32_t, m->matched.age_count);
+    for (uint32_t i = 0; i < m->matched.age_count; i++)
+        age_us[i] = gr_read_u32(&in->reader);
+    m->matched.age_list = age_us;
 }
 
 // ---- ACKED, PING and PONG --------------------------------------------------------------------

@@ -10,6 +10,8 @@ enum {
     DRAW_ADDS = 8,     // how, and how much, follows
     DRAW_FIELD = 16,   // then its name,
     DRAW_ONCE = 32,    // or a ticket
+    DRAW_ORDERED = 16, // These two are used only without DRAW_ADDS.
+    DRAW_EXCLUSIVE = 32,
     DRAW_READ = 64,    // its record is what R replicas show; of a plain write: `may_read`
     DRAW_RECORD = 128, // one follows the context
 };
@@ -20,6 +22,8 @@ GR_FRAME_WRITE(draw)
     const struct gr_increment *count = draw->count;
     unsigned flags = (draw->remove ? DRAW_REMOVE : 0) | (draw->plain ? DRAW_PLAIN : 0) |
                      (draw->exact ? DRAW_EXACT : 0) | (draw->may_read ? DRAW_READ : 0) |
+                     (draw->is_ordered ? DRAW_ORDERED : 0) |
+                     (draw->is_exclusive ? DRAW_EXCLUSIVE : 0) |
                      (gr_record_empty(&draw->shares) ? 0 : DRAW_RECORD);
     if (count != NULL)
         flags |= DRAW_ADDS | (count->of_field ? DRAW_FIELD : 0) |
@@ -67,8 +71,10 @@ GR_FRAME_READ(draw)
         .remove = flags & DRAW_REMOVE, .plain = flags & DRAW_PLAIN, .exact = flags & DRAW_EXACT};
     if (flags & DRAW_ADDS)
         draw.count = read_increment(in, flags);
-    else if (flags & (DRAW_FIELD | DRAW_ONCE | (draw.plain ? 0 : DRAW_READ)))
+    else if (flags & ((flags & DRAW_ORDERED ? 0 : DRAW_EXCLUSIVE) | (draw.plain ? 0 : DRAW_READ)))
         gr_reader_fail(&in->reader);
+    draw.is_ordered = (flags & (DRAW_ADDS | DRAW_ORDERED)) == DRAW_ORDERED;
+    draw.is_exclusive = draw.is_ordered && (flags & DRAW_EXCLUSIVE);
     draw.may_read = (flags & (DRAW_ADDS | DRAW_READ)) == DRAW_READ;
     draw.bytes = gr_field_read_varint(in, GR_VALUE_BYTES_MAX);
     draw.seen = gr_field_read_context(in);

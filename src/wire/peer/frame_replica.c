@@ -119,6 +119,7 @@ enum {
     READ_BOUNDED = 4,
     READ_STAMP = 8, // follows
     READ_AGREED = 16,
+    READ_ORDERED = 32,
 };
 
 GR_FRAME_WRITE(read)
@@ -127,7 +128,8 @@ GR_FRAME_WRITE(read)
     gr_write_u8(out->writer,
         (uint8_t)((m->read.without_values ? READ_BARE : 0) | (scope ? READ_SCOPE : 0) |
                   (m->read.bounded ? READ_BOUNDED : 0) | (m->read.stamp != 0 ? READ_STAMP : 0) |
-                  (m->read.wants_agreed ? READ_AGREED : 0)));
+                  (m->read.wants_agreed ? READ_AGREED : 0) |
+                  (m->read.is_ordered ? READ_ORDERED : 0)));
     if (m->read.stamp != 0)
         gr_write_u64(out->writer, m->read.stamp);
     gr_write_varint(out->writer, m->read.owed_to);
@@ -137,7 +139,8 @@ GR_FRAME_WRITE(read)
 
 GR_FRAME_READ(read)
 {
-    uint8_t flags = gr_field_read_u8(in, 2 * READ_AGREED - 1);
+    uint8_t flags = gr_field_read_u8(in, 2 * READ_ORDERED - 1);
+    m->read.is_ordered = flags & READ_ORDERED;
     m->read.stamp = read_stamp(in, flags & READ_STAMP);
     m->read.wants_agreed = flags & READ_AGREED;
     m->read.bounded = flags & READ_BOUNDED;
@@ -153,7 +156,8 @@ enum {
     STATE_PAGES = STATE_CLOCK - 1,
     STATE_MARKED = STATE_CLOCK - 3,
     STATE_STAMP = STATE_CLOCK - 4,
-    STATE_AGREED = STATE_CLOCK - 5
+    STATE_AGREED = STATE_CLOCK - 5,
+    STATE_AGE = STATE_CLOCK - 6
 };
 
 // True: the next field begins with that mark, which has been read.
@@ -175,6 +179,10 @@ static const struct gr_clock *read_clock(struct gr_field_in *in)
 
 GR_FRAME_WRITE(state)
 {
+    if (m->state.is_ordered) {
+        gr_write_varint(out->writer, STATE_AGE);
+        gr_write_varint(out->writer, m->state.age_us);
+    }
     if (m->state.marked)
         gr_write_varint(out->writer, STATE_MARKED);
     if (m->state.has_stamp)
@@ -196,6 +204,8 @@ GR_FRAME_WRITE(state)
 
 static void read_state_marks(struct gr_field_in *in, struct gr_msg_state *state)
 {
+    state->is_ordered = read_mark(in, STATE_AGE);
+    state->age_us = state->is_ordered ? (uint32_t)gr_field_read_varint(in, UINT32_MAX) : 0;
     state->marked = read_mark(in, STATE_MARKED);
     state->has_stamp = read_mark(in, STATE_STAMP);
     state->agreed = read_mark(in, STATE_AGREED) ? read_clock(in) : NULL;
@@ -212,7 +222,7 @@ static void read_state_marks(struct gr_field_in *in, struct gr_msg_state *state)
 GR_FRAME_READ(state)
 {
     struct gr_reader ahead = in->reader;
-    if (gr_read_varint(&ahead) >= STATE_AGREED)
+    if (gr_read_varint(&ahead) >= STATE_AGE)
         read_state_marks(in, &m->state);
     in->parts = true;
     m->state.record = gr_field_read_record(in, GR_FIELD_VALUES_ANY);

@@ -10,7 +10,8 @@ enum {
     WRITTEN = 1 << 1,
     GRANTED = 1 << 2,
     DISK_FULL = 1 << 3,
-    HAS_TERM = 1 << 1, // with GRANTED, for an ordinary key
+    HAS_VERSION = 1 << 3, // with GRANTED
+    HAS_TERM = 1 << 1,    // with GRANTED, for an ordinary key
     MORE = 1 << 4,
     KEEPS_VALUE = 1 << 4, // with GRANTED
     DIFFER = 1 << 5,
@@ -28,8 +29,9 @@ static uint8_t flags_of(const struct gr_result *result)
     if (grant == NULL)
         return flags | bit(result->existed, EXISTED) | bit(result->written, WRITTEN) |
                bit(result->disk_full, DISK_FULL) | bit(result->more != NULL, MORE);
-    return flags | GRANTED | bit(grant->keeps_value, KEEPS_VALUE) |
-           bit(result->replicas_differ, DIFFER) | bit(grant->lacks_owners, LACKS_OWNERS) |
+    return flags | GRANTED | bit(grant->version != 0, HAS_VERSION) |
+           bit(grant->keeps_value, KEEPS_VALUE) | bit(result->replicas_differ, DIFFER) |
+           bit(grant->lacks_owners, LACKS_OWNERS) |
            bit(grant->term != 0 && !gr_actor_is_strict(grant->pen.actor), HAS_TERM);
 }
 
@@ -57,6 +59,10 @@ GR_FRAME_WRITE(result)
             gr_write_varint(w, grant->kept_bytes);
             gr_write_u8(
                 w, bit(grant->has_majority, HAS_MAJORITY) | bit(grant->is_confirmed, IS_CONFIRMED));
+        }
+        if (flags & HAS_VERSION) {
+            gr_write_u64(w, grant->version);
+            gr_write_varint(w, grant->age_us);
         }
         gr_field_write_record(out, &grant->state, false);
         return;
@@ -98,7 +104,9 @@ static const struct gr_lock_grant *read_grant(struct gr_field_in *in, uint8_t fl
         grant->has_majority = read & HAS_MAJORITY;
         grant->is_confirmed = read & IS_CONFIRMED;
     }
-    require(in, !(flags & DISK_FULL));
+    grant->version = read_time(in, flags & HAS_VERSION);
+    if (flags & HAS_VERSION)
+        grant->age_us = (uint32_t)gr_field_read_varint(in, UINT32_MAX);
     in->parts = true;
     grant->state = gr_field_read_record(in, GR_FIELD_VALUES_ANY);
     grant->keeps_value = flags & KEEPS_VALUE;

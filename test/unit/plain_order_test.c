@@ -1,0 +1,235 @@
+// Tests that plain reads and writes take effect at their coordinator, in the order of their pipeline, on three nodes.
+#include <string.h>
+
+#include "test/unit/large_keys.h"
+
+// The messages of that type are delayed if they concern the key that is listed for their sender.
+static struct {
+    enum gr_message_type type;
+    const char *key[TRIO];
+} delayed;
+
+static bool is_delayed(int from, int to, const struct gr_message *message, size_t frame_bytes)
+{
+    (void)to, (void)frame_bytes;
+    if (message->type != delayed.type || delayed.key[from] == nullptr)
+        return false;
+    bool is_command = message->type == GR_MSG_COMMAND;
+    const struct gr_key *key = is_command ? &message->command->request.key : &message->key;
+    return gr_bytes_equal(key->key, gr_bytes_text(delayed.key[from])) &&
+           (!is_command || message->command->kind == GR_COMMAND_COMMIT);
+}
+
+// A coordinates all keys.
+static void delay(enum gr_message_type type, const char *from_b, const char *from_c)
+{
+    trio_expect(A, "DEL a b", "0");
+    trio_pass(TRIO_DELAY_MS);
+    delayed = (typeof(delayed)){type, {nullptr, from_b, from_c}};
+    trio_watch(is_delayed);
+}
+
+static void expect_replies(int client, int count, const char *replies)
+{
+    const char *came = trio_replies(client, count);
+    trio_check(strcmp(came, replies) == 0, came);
+}
+
+// gate-2, gate-5, coordinator-4.
+static void set_waits_for_a_lock(void)
+{
+    trio_hold_lock("k", true);
+    trio_begin(B, "SET k v");
+    trio_pass(1000);
+    trio_check(trio_stored(B, "k").count == 0, "the SET waits for longer than failover_timeout");
+    trio_hold_lock("k", false);
+    trio_expect(B, "", "OK");
+}
+
+// coordinator-3. B is its own first choice, but A has the term.
+static void set_follows_the_term(void)
+{
+    trio_hold_lock("k", true);
+    trio_ring("BCA", "B");
+    trio_begin(B, "SET k v");
+    trio_pass(TRIO_DELAY_MS);
+    trio_check(trio_stored(B, "k").count == 0, "the SET waits for the lock at A");
+    trio_hold_lock("k", false);
+    trio_expect(B, "", "OK");
+}
+
+// gate-1, redis_order-1.
+static void dot_reserves_its_key(void)
+{
+    delay(GR_MSG_DELTA, "a", nullptr);
+    trio_begin(B, "SET a 1\nSET b 1");
+    trio_pass(5);
+    trio_expect(C, "GET b", "1");
+    trio_expect(C, "GET a", "1");
+    expect_replies(B, 2, "OK OK");
+}
+
+// gate-1.
+static void reservation_ends_without_its_write(void)
+{
+    trio_expect(A, "SET k old", "OK");
+    trio_drop(GR_MSG_DRAWN, true);
+    trio_begin(B, "SET k new");
+    trio_pass(1);
+    trio_cut(B);
+    int64_t began_ms = trio_ms();
+    trio_expect(A, "APPEND k !", "4");
+    trio_check(trio_ms() - began_ms <= 255, "the command waits for failover_timeout at most");
+    trio_check(trio_reached(A, GR_PROBE_RESERVATION_EXPIRED) == 1, "the key was reserved");
+    trio_drop(GR_MSG_DRAWN, false);
+    (void)trio_ask(B, "%s", "");
+}
+
+// gate-3.
+static void read_waits_for_a_commit(void)
+{
+    delay(GR_MSG_COMMAND, "b", nullptr);
+    trio_begin(B, "MULTI\nINCR a\nINCR b\nEXEC");
+    trio_pass(5);
+    trio_expect(C, "GET a", "1");
+    trio_expect(C, "GET b", "1");
+    expect_replies(B, 4, "OK QUEUED QUEUED [1 1]");
+}
+
+// run-1.
+static void write_waits_for_earlier_dots(void)
+{
+    delay(GR_MSG_DRAW, "a", nullptr);
+    trio_begin(B, "SET a 1\nSET b 1");
+    trio_pass(5);
+    trio_check(trio_stored(C, "b").count == 0, "the second write has not been sent");
+    expect_replies(B, 2, "OK OK");
+}
+
+// run-1, run-2. Each command gets one of its dots first.
+static void crossing_msets(void)
+{
+    delay(GR_MSG_DRAW, "b", "a");
+    trio_begin(B, "MSET a B b B");
+    trio_expect(C, "MSET a C b C", "OK");
+    trio_expect(B, "", "OK");
+    const char *reply = trio_ask(A, "MGET a b");
+    trio_check(strcmp(reply, "[B B]") == 0 || strcmp(reply, "[C C]") == 0, reply);
+    trio_check(trio_reached(B, GR_PROBE_RUN_RETRACTED) > 0, "the command has given way");
+}
+
+// run-2.
+static void waiting_run_reserves_nothing(void)
+{
+    trio_hold_lock("b", true);
+    trio_begin(B, "SET a 1\nSET b 1\nSET c 1");
+    trio_begin(B2, "MSET b 2 d 2");
+    trio_pass(5);
+    trio_expect(C, "MGET a c d", "[1 nil nil]");
+    trio_hold_lock("b", false);
+    expect_replies(B, 3, "OK OK OK");
+    trio_expect(B2, "", "OK");
+    trio_everywhere("MGET c d", "[1 2]");
+}
+
+// run-4, put_dot-4.
+static void runs_replace_paged_keys(void)
+{
+    fill();
+    trio_expect(B, "MSET a 1 z 1", "OK");
+    trio_expect(B, "DEL z", "1");
+    add_members();
+    trio_begin(B, "SET a 2\nSET z 2\nSET a 3\nMGET a z");
+    expect_replies(B, 4, "OK OK OK [3 2]");
+}
+
+// redis_order-3, changes-2.
+static void torn_read_is_repeated(void)
+{
+    delay(GR_MSG_READ, "b", nullptr);
+    trio_config(B)->read_batch_max = 0;
+    trio_restart(B);
+    trio_begin(B, "MGET a b");
+    trio_pass(5);
+    trio_expect(C, "MSET a 1 b 1", "OK");
+    trio_expect(B, "", "[1 1]");
+}
+
+// redis_order-2.
+static void overtaken_read_is_repeated(void)
+{
+    delay(GR_MSG_READ, "b", nullptr);
+    trio_config(B)->read_batch_max = 0;
+    trio_restart(B);
+    trio_begin(B, "GET b\nGET a");
+    trio_pass(5);
+    trio_expect(C, "SET a 1", "OK");
+    trio_expect(C, "SET b 1", "OK");
+    expect_replies(B, 2, "1 1");
+}
+
+// changes-3.
+static void watch_sees_changes_that_cancel_out(void)
+{
+    trio_expect(B, "WATCH k", "OK");
+    trio_expect(C, "SET k v", "OK");
+    trio_expect(C, "DEL k", "1");
+    trio_begin(B, "MULTI\nSET k mine\nEXEC");
+    expect_replies(B, 3, "OK QUEUED nil");
+    trio_expect(B, "WATCH k", "OK");
+    trio_begin(B, "MULTI\nSET k mine\nEXEC");
+    expect_replies(B, 3, "OK QUEUED [OK]");
+}
+
+// coordinator-4.
+static void frozen_coordinator_is_bypassed(void)
+{
+    trio_expect(A, "SET k old", "OK");
+    trio_mute(A, true);
+    int64_t began_ms = trio_ms();
+    trio_begin(B, "SET k new\nSET other new");
+    trio_expect(C, "GET none", "nil");
+    expect_replies(B, 2, "OK OK");
+    trio_check(trio_ms() - began_ms < 300, "all requests end within 300 ms");
+    trio_expect(C, "MGET k other", "[new new]");
+}
+
+// put_dot-2. C has missed the increment, and assigns the dot.
+static void bypassing_set_reads_first(void)
+{
+    trio_cut(C);
+    trio_expect(A, "INCR n", "1");
+    trio_drop(GR_MSG_DRAW, true);
+    trio_drop(GR_MSG_BEGIN, true);
+    trio_heal();
+    trio_expect(C, "SET n 7", "OK");
+    trio_check(trio_reached(C, GR_PROBE_PUT_BYPASSED) > 0, "the coordinator has not answered");
+    trio_drop(GR_MSG_DRAW, false);
+    trio_drop(GR_MSG_BEGIN, false);
+    trio_mend();
+    trio_everywhere("GET n", "7");
+}
+
+int main(void)
+{
+    static const struct trio_story stories[] = {
+        {"a SET waits for a lock", set_waits_for_a_lock, 2, {GR_CANARY_WRITE_UNLOCKED}},
+        {"a SET follows the term", set_follows_the_term, 2, {GR_CANARY_TERM_UNFOLLOWED}},
+        {"a dot reserves its key", dot_reserves_its_key, 2, {GR_CANARY_DOT_UNRESERVED}},
+        {"a reservation ends without its write", reservation_ends_without_its_write, 2, {}},
+        {"a read waits for a commit", read_waits_for_a_commit, 2, {GR_CANARY_READ_UNLOCKED}},
+        {"a write waits for earlier dots", write_waits_for_earlier_dots, 2,
+            {GR_CANARY_RUN_SENT_EARLY}},
+        {"two MSETs leave no mixture", crossing_msets, 2, {GR_CANARY_RUN_SHARES_KEYS}},
+        {"a waiting run reserves nothing", waiting_run_reserves_nothing, 2, {}},
+        {"runs replace paged keys", runs_replace_paged_keys, 2, {}},
+        {"a torn MGET is repeated", torn_read_is_repeated, 2, {}},
+        {"a read that overtook an earlier one is repeated", overtaken_read_is_repeated, 2, {}},
+        {"WATCH sees changes that cancel out", watch_sees_changes_that_cancel_out, 2,
+            {GR_CANARY_WATCH_FORGETS}},
+        {"a frozen coordinator is bypassed", frozen_coordinator_is_bypassed, 2, {}},
+        {"a SET without its coordinator reads first", bypassing_set_reads_first, 2,
+            {GR_CANARY_SET_MISSES}},
+    };
+    return trio_tell(stories, GR_COUNT(stories));
+}
