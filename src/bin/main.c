@@ -15,7 +15,7 @@
 
 static void print_overview(void)
 {
-    printf("gramme: an eventually consistent key-value store that speaks the Redis protocol.\n\n");
+    printf("gramme: a highly available key-value store that speaks the Redis protocol.\n\n");
     for (size_t i = 0; i < gr_verb_count; i++)
         printf("    gramme %-17s %s\n", gr_verbs[i].name, gr_verbs[i].summary);
     printf("\nQuick start:\n"

@@ -527,7 +527,7 @@ const struct gr_term gr_variables[] = {
 const size_t gr_variable_count = GR_COUNT(gr_variables);
 
 const char gr_about_program[] =
-    "Gramme is an eventually consistent, replicated key-value store that speaks the\n"
+    "Gramme is a highly available, replicated key-value store that speaks the\n"
     "Redis protocol and HTTP. Any node accepts any request. Reads and writes continue\n"
     "while nodes are down, as long as a quorum is reachable.\n"
     "\n"

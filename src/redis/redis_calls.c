@@ -588,7 +588,8 @@ void gr_redis_result(struct gr_redis *session, const struct gr_result *result)
         if (session->caller.active)
             gr_redis_call_failed(session, result);
     }
-    if (cmd->failed && cmd->pending == 0)
+    bool submits_more = cmd->turn.run.size > 1 && cmd->next < cmd->total; // run-5
+    if (cmd->failed && cmd->pending == 0 && !submits_more)
         count_done(cmd);
     if (cmd->again != NULL && cmd->total > 1) // A command has room for one request that waits.
         continue_call(session, call);

@@ -10,12 +10,18 @@
 //       units. Any temporary error and any limit on a whole transaction has that consequence.
 //       After a partial commit, the rejected units at the end are read again too.
 //   redis_combine-3  No unit begins after EVALUATION_MS, or after OUTPUT_BYTES of replies and messages.
-//   redis_combine-4  Nothing is combined under WATCH.
+//   redis_combine-4  Nothing is combined under WATCH, or during an upgrade, when reads do not wait for locks.
 //
 // Owns: session->transaction.combined.
 #include "redis/pubsub/channels.h"
 
 enum { EVALUATION_MS = 50, OUTPUT_BYTES = 1 << 20, PROBED_UNITS = 8, PAUSE_COMMANDS = 64 };
+
+static bool is_upgrading(const struct gr_redis_host *host)
+{
+    const struct gr_node *node = host->node(host->host);
+    return node != nullptr && gr_node_config(node)->spoken < GR_SPOKEN_ORDER;
+}
 
 // ---- beginning ---------------------------------------------------------------------------------
 
@@ -27,7 +33,7 @@ static bool is_allowed(const struct gr_redis *session)
            batch->watched.count == 0 && !gr_redis_is_stranger(session) && !session->replies_off &&
            !session->skip_next && session->unselected[0] == 0 &&
            !gr_pubsub_is_subscriber(session) && !host->shared->budget.pressed &&
-           host->ready(host->host);
+           host->ready(host->host) && !is_upgrading(host);
 }
 
 static void resume(struct gr_redis *session, struct gr_redis_command *cmd)

@@ -66,7 +66,8 @@ static void declare_keys(struct gr_redis_transaction *tx, const struct gr_redis_
 void gr_redis_declare(struct gr_redis *session, const struct gr_redis_command *cmd)
 {
     struct gr_redis_transaction *tx = &session->transaction;
-    if (tx->key_count > 0 || (tx->tag.only_reads && cmd->key_count == 1) || session->caller.active)
+    if (tx->key_count > 0 || (cmd->is_atomic && !cmd->writes && cmd->key_count == 1) ||
+        session->caller.active)
         return;
     bool fits =
         tx->block ? tx->left <= BLOCK_COMMANDS_MAX && session->batch.arena.bytes <= INPUT_BYTES_MAX

@@ -224,7 +224,7 @@ struct gr_redis_batch {
     bool wrong; // one of them, or a WATCH, was refused
     // redis_transaction-3. The first command that would end a part with data commands, and whether more follow.
     const struct gr_redis_spec *separator;
-    bool has_data, is_split;
+    bool has_data, may_write, is_split;
     struct gr_arena arena;
     struct gr_list commands, watched;
 };

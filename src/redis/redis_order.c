@@ -161,8 +161,7 @@ static void repeat(struct gr_redis *session)
 
 static bool is_outdated(const struct gr_redis_order *order, const struct gr_redis_command *cmd)
 {
-    return cmd->turn.kind == GR_REDIS_PLAIN_READ && !cmd->failed &&
-           cmd->turn.began.ns < order->floor.ns;
+    return cmd->turn.kind == GR_REDIS_PLAIN_READ && cmd->turn.began.ns < order->floor.ns;
 }
 
 void gr_redis_order_settle(struct gr_redis *session)

@@ -65,6 +65,12 @@ static void begin_part(struct gr_redis *session)
     tx->tag.age = (uint64_t)tx->began.ms << 16 | gr_random_below(&session->random, 1 << 16);
 }
 
+static bool may_write(const struct gr_redis_spec *spec)
+{
+    return (spec->flags & GR_REDIS_WRITE) ||
+           (spec->run == gr_redis_run_eval && spec->key_use != 'r');
+}
+
 void gr_redis_transaction_begin(
     struct gr_redis *session, struct gr_redis_command *cmd, const struct gr_list *commands)
 {
@@ -76,7 +82,7 @@ void gr_redis_transaction_begin(
         gr_bytes(cmd->sample.first, GR_MIN(cmd->sample.first_size, GR_REDIS_SLOW_WORD_BYTES)))
                            .data;
     cmd->sample.spec = NULL;
-    tx->tag.only_reads = cmd->is_atomic && !cmd->writes;
+    tx->tag.only_reads = tx->block ? !session->batch.may_write : !may_write(cmd->spec);
     tx->first = commands->first;
     tx->left = commands->count;
     gr_redis_declare(session, cmd);
@@ -375,6 +381,7 @@ void gr_redis_transaction_note_queued(struct gr_redis *session, const struct gr_
              (batch->has_data || batch->watched.count > 0))
         batch->separator = spec;
     batch->has_data |= uses_data;
+    batch->may_write |= may_write(spec);
 }
 
 // NULL: this part has no further command.

@@ -12,7 +12,7 @@ from pathlib import Path
 COMMAND = """\
 # NAME
 
-gramme - an eventually consistent key-value store
+gramme - a highly available key-value store
 
 # SYNOPSIS
 

@@ -94,15 +94,6 @@ int gr_seek_first(const struct gr_node *node, uint32_t partition, const struct g
     return gr_node_uses_terms(node) ? choose_with_hint(node, partition, list, 0) : GR_SEEK_NONE;
 }
 
-bool gr_seek_applies(const struct gr_node *node, uint32_t partition,
-    const struct gr_preference *list, uint8_t quorum)
-{
-    if (quorum != GR_QUORUM_LOCAL)
-        return gr_node_uses_terms(node);
-    int first = gr_seek_first(node, partition, list);
-    return first >= 0 && !node->peer[list->voter[first]].far;
-}
-
 struct gr_seek gr_seek_make(
     const struct gr_node *node, struct gr_span timeout, struct gr_instant since)
 {

@@ -29,8 +29,15 @@ enum { GR_SEEK_NONE = -1, GR_SEEK_PAUSE = -2 };
 // Returns the position that a search asks first, or GR_SEEK_NONE.
 int gr_seek_first(const struct gr_node *node, uint32_t partition, const struct gr_preference *list);
 // coordinator-5. A request with that quorum, which is its R or its W, goes to the coordinator.
-bool gr_seek_applies(const struct gr_node *node, uint32_t partition,
-    const struct gr_preference *list, uint8_t quorum);
+static inline bool gr_seek_applies(const struct gr_node *node, uint32_t partition,
+    const struct gr_preference *list, uint8_t quorum)
+{
+    if (quorum != GR_QUORUM_LOCAL)
+        return gr_node_uses_terms(node);
+    int first = gr_seek_first(node, partition, list);
+    return first >= 0 && !node->peer[list->voter[first]].far;
+}
+
 // `timeout` is that of the request, and `since` is when it began.
 struct gr_seek gr_seek_make(
     const struct gr_node *node, struct gr_span timeout, struct gr_instant since);

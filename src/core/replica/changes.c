@@ -11,12 +11,11 @@
 //       slot have changed.
 //
 // Owns: node->changes. Limits: change_slots.
+#include "core/replica/changes.h"
+
 #include <string.h>
 
 #include "base/hash.h"
-#include "core/replica/replica.h"
-
-enum { DRIFT_PARTS = 64 };
 
 struct gr_change_slot {
     uint64_t hash;
@@ -38,6 +37,12 @@ static struct gr_change_slot *take_slot(struct gr_node *node, const struct gr_ke
     if (slot->hash != key->hash)
         *slot = (struct gr_change_slot){key->hash, slot->own_ns, slot->own_ns};
     return slot;
+}
+
+void gr_changes_expect(const struct gr_node *node, const struct gr_key *key)
+{
+    if (node->changes.slot != NULL)
+        __builtin_prefetch(&node->changes.slot[index_of(node, key)]);
 }
 
 void gr_changes_note(struct gr_node *node, const struct gr_key *key)
@@ -64,12 +69,6 @@ uint32_t gr_changes_age_us(const struct gr_node *node, const struct gr_key *key)
 {
     int64_t at_ns = GR_MAX(changed_ns(node, key), node->started_at.ns);
     return (uint32_t)GR_MIN(GR_MAX(node->now.ns - at_ns, 0) / 1000, (int64_t)UINT32_MAX);
-}
-
-struct gr_instant gr_changes_time(const struct gr_node *node, uint32_t age_us)
-{
-    int64_t age_ns = 1000 * (int64_t)age_us;
-    return (struct gr_instant){GR_MAX(node->now.ns - age_ns + age_ns / DRIFT_PARTS, 1)};
 }
 
 uint64_t gr_changes_version(const struct gr_node *node, const struct gr_key *key)

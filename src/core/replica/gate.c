@@ -11,8 +11,8 @@
 //   gate-4  When the key becomes free, all waiting reads run, then all requests for a dot, and then one command. No kind
 //       of request can therefore starve another.
 //   gate-5  A waiting request gets NOTICES_PER_TIMEOUT notices per failover_timeout, and one for a dot gets the first at
-//       once. That needs the lock of a live transaction, or a write of the key since the last notice. After a failure
-//       (missed-1) only the lock counts, and only for half of write_timeout.
+//       once. That needs the lock of a live transaction, or a write of the key since the last notice. While a
+//       member is cut off (missed-2) only the lock counts, and only for half of write_timeout.
 //
 // Owns: the reservations, and the waiting operations. Limits: those of key operations.
 #include "core/replica/replica.h"
@@ -200,7 +200,7 @@ static bool deserves_notice(const struct gr_node *node, const struct gr_keyop *o
                      : 1000 * (int64_t)gr_changes_age_us(node, &op->key) < notice_interval(node).ns;
     if (!op->is_ordered || !advances)
         return false;
-    return !gr_node_may_have_missed(node, op->partition) ||
+    return !node->missed.has_cut_link ||
            (lock != NULL && node->now.ns - op->since.ns < node->config.write_timeout.ns / 2);
 }
 

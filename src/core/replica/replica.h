@@ -6,6 +6,7 @@
 #include "core/data/change.h"
 #include "core/data/pages.h"
 #include "core/placement/coordinator.h"
+#include "core/replica/changes.h"
 #include "core/replica/exchange.h"
 
 // ---- latch.c --------------------------------------------------------------------------------
@@ -125,20 +126,6 @@ struct gr_latch *gr_gate_expire(struct gr_node *node);
 // Sends the notices that are due, and sets the timer.
 void gr_gate_send_notices(struct gr_node *node);
 void gr_gate_deinit(struct gr_node *node);
-
-// ---- changes.c ------------------------------------------------------------------------------
-
-// This replica's state of the key has changed.
-void gr_changes_note(struct gr_node *node, const struct gr_key *key);
-// changes-1. The key has not changed for at least that many microseconds.
-uint32_t gr_changes_age_us(const struct gr_node *node, const struct gr_key *key);
-// changes-2. Returns the latest time at which a key can have changed, from an age that arrives now.
-struct gr_instant gr_changes_time(const struct gr_node *node, uint32_t age_us);
-// changes-3. Returns a number that is not 0, and that differs after each change of the key.
-uint64_t gr_changes_version(const struct gr_node *node, const struct gr_key *key);
-// changes-3. A client begins to watch the key.
-void gr_changes_watch(struct gr_node *node, const struct gr_key *key);
-void gr_changes_deinit(struct gr_node *node);
 
 // ---- cache.c --------------------------------------------------------------------------------
 

@@ -191,8 +191,12 @@ struct gr_instant gr_get_due_at(const struct gr_node *node, const struct gr_get 
 // ---- get_order.c -----------------------------------------------------------------------------
 
 // coordinator-5. A read with that quorum includes the coordinator.
-bool gr_get_is_ordered(
-    const struct gr_node *node, uint32_t partition, const struct gr_preference *list, uint8_t r);
+static inline bool gr_get_is_ordered(
+    const struct gr_node *node, uint32_t partition, const struct gr_preference *list, uint8_t r)
+{
+    return (gr_quorum_by_site(r) || 2 * r > node->ring->n) &&
+           gr_seek_applies(node, partition, list, r);
+}
 void gr_get_order_init(const struct gr_node *node, struct gr_get *get);
 // Asks the next candidate, or gives up. Returns false if nothing was to be done.
 bool gr_get_order_step(struct gr_node *node, struct gr_get *get);

@@ -95,6 +95,8 @@ static void take_fingerprints(struct gr_node *node, struct batch *batch)
             start_get(node, batch, i, false);
             continue;
         }
+        if (!batch->read[i].asks_coordinator)
+            gr_changes_expect(node, &batch->key[i]);
         batch->read[kept] = batch->read[i];
         batch->key[kept] = batch->key[i];
         batch->fingerprint[kept++] = fingerprint;
@@ -156,6 +158,19 @@ static struct batch *open_batch(struct gr_node *node, uint16_t peer)
     return batch;
 }
 
+// A read that may ask any peer needs no message of its own if another healthy one is being asked.
+static int shared_position(const struct gr_node *node, const struct gr_preference *list, int best)
+{
+    const struct gr_list_node *link = node->open_batches.first;
+    if (link == NULL)
+        return best;
+    uint16_t peer = GR_CONTAINER(link, const struct batch, link)->peer;
+    int position = gr_preference_voted(list, peer);
+    bool is_slow =
+        node->peer[peer].far || node->peer[peer].was_slow || gr_health_is_demoted(node, peer);
+    return position < 0 || is_slow ? best : position;
+}
+
 bool gr_get_batch_add(struct gr_node *node, const struct gr_request *request)
 {
     gr_assert(request->op == GR_OP_GET);
@@ -170,6 +185,8 @@ bool gr_get_batch_add(struct gr_node *node, const struct gr_request *request)
     int position = gr_get_steady_peer(node, partition, &list, coordinator);
     if (position < 0 || (is_ordered && coordinator < 0))
         return false;
+    if (position != coordinator)
+        position = shared_position(node, &list, position);
     struct batch *batch = open_batch(node, list.voter[position]);
     struct gr_arena *arena = &batch->call.arena;
     batch->read[batch->count] =

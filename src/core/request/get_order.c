@@ -10,13 +10,6 @@
 // Owns: get->order.
 #include "core/request/get.h"
 
-bool gr_get_is_ordered(
-    const struct gr_node *node, uint32_t partition, const struct gr_preference *list, uint8_t r)
-{
-    return (gr_quorum_by_site(r) || 2 * r > node->ring->n) &&
-           gr_seek_applies(node, partition, list, r);
-}
-
 void gr_get_order_init(const struct gr_node *node, struct gr_get *get)
 {
     get->order.position = -1;
