@@ -31,7 +31,8 @@ const struct gr_declaration *sim_pipeline_declare(
                 key[declared->count++] = (struct gr_declared_key){sim->transactions.key[step->key],
                     {.name = name,
                         .count = step->type != GR_TYPE_STRING && step->number % 3 != 0,
-                        .type = (uint8_t)step->type}};
+                        .type = (uint8_t)step->type},
+                    step->number % 2 == 0};
         }
     }
     return declared;

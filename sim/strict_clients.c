@@ -231,8 +231,8 @@ static const struct gr_declaration *declare(
         struct gr_scope scope = names_of(arena, step);
         scope.count = step->type == GR_TYPE_LIST || step->number % 3 == 0 ? 0 : scope.count;
         if (step->number % 11 != 3) // like a script, it leaves out some keys and some elements
-            key[declared->count++] =
-                (struct gr_declared_key){sim->strict.tag[op->tag].key[step->key], scope};
+            key[declared->count++] = (struct gr_declared_key){
+                sim->strict.tag[op->tag].key[step->key], scope, step->number % 2 == 0};
     }
     return declared;
 }

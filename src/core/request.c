@@ -19,7 +19,7 @@ static const struct gr_declaration *copy_declaration(
     struct gr_declared_key *key = gr_arena_array(arena, struct gr_declared_key, declared->count);
     for (uint32_t i = 0; i < declared->count; i++)
         key[i] = (struct gr_declared_key){gr_key_copy(arena, &declared->key[i].key),
-            gr_scope_copy(arena, &declared->key[i].scope)};
+            gr_scope_copy(arena, &declared->key[i].scope), declared->key[i].ignores_string};
     *copy = *declared;
     copy->key = key;
     return copy;

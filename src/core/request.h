@@ -98,6 +98,7 @@ enum { GR_GROUP_UNITS_MAX = 64 };
 struct gr_declared_key {
     struct gr_key key;
     struct gr_scope scope; // the elements that are known to be needed; only names
+    bool ignores_string;   // Its string value is probably not needed.
 };
 
 // What an attempt expects to use. It may use other keys too (command/group.c).
@@ -175,14 +176,15 @@ struct gr_request {
     struct gr_run_tag run; // a plain SET or a PUT outside a transaction
     bool inherited;        // the quorums are those of the key's bucket (transaction-5)
     bool paced;            // the transaction's commit yields to other clients (commit-7)
-    bool for_context;    // GET: the result needs a context, so no working copy or batch can answer
-    bool describes;      // GET outside a transaction: only `value` of the result is needed (get-10)
-    bool last;           // UPDATE: the source of a move; the transaction writes this key last
-    bool essential;      // UPDATE: it continues a command, so its refusal fails the transaction
-    bool is_rewritten;   // DELETE: a later command of its block writes the key again (degraded-7)
-    bool lists_expired;  // SCAN, inside the core only (strict_flush-1)
-    bool is_dumped;      // GET: it is for a backup (strict_request-5)
-    bool must_agree : 1; // inside the core only: whatever the settings say later (classes-1)
+    bool for_context; // GET: the result needs a context, so no working copy or batch can answer
+    bool
+        describes; // LOAD, or GET outside a transaction: only `value` of the result is needed (get-10)
+    bool last;     // UPDATE: the source of a move; the transaction writes this key last
+    bool essential;        // UPDATE: it continues a command, so its refusal fails the transaction
+    bool is_rewritten;     // DELETE: a later command of its block writes the key again (degraded-7)
+    bool lists_expired;    // SCAN, inside the core only (strict_flush-1)
+    bool is_dumped;        // GET: it is for a backup (strict_request-5)
+    bool must_agree : 1;   // inside the core only: whatever the settings say later (classes-1)
     bool is_unordered : 1; // GET, inside the core only: its own transaction may have the lock
     bool holds : 1, releases : 1; // MOVES: begins or ends a hold (moves-5)
     uint8_t freshness;            // GET outside a transaction: enum gr_freshness
@@ -247,6 +249,15 @@ static inline bool gr_update_is_plain(const struct gr_request *request)
 {
     return request->verb == GR_VERB_SET &&
            !(request->nx || request->xx || request->keep_ttl || request->want_old);
+}
+
+// It needs no string value of its key (kept_value-2).
+static inline bool gr_request_ignores_string(const struct gr_request *request)
+{
+    enum gr_verb verb = request->verb;
+    return request->op == GR_OP_UPDATE &&
+           (verb == GR_VERB_EXPIRE || verb == GR_VERB_PERSIST || verb == GR_VERB_LOCK ||
+               (verb == GR_VERB_LOAD && request->describes) || gr_update_is_plain(request));
 }
 
 // It is a read that waits for the writes of its key, if its quorum allows that (coordinator-5).

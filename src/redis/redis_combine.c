@@ -30,10 +30,9 @@ static bool is_allowed(const struct gr_redis *session)
     const struct gr_redis_batch *batch = &session->batch;
     const struct gr_redis_host *host = &session->host;
     return session->commands > session->combines_after && !batch->open && !batch->wrong &&
-           batch->watched.count == 0 && !gr_redis_is_stranger(session) && !session->replies_off &&
-           !session->skip_next && session->unselected[0] == 0 &&
-           !gr_pubsub_is_subscriber(session) && !host->shared->budget.pressed &&
-           host->ready(host->host) && !is_upgrading(host);
+           batch->watched.count == 0 && !gr_redis_is_stranger(session) && !session->skip_next &&
+           session->unselected[0] == 0 && !gr_pubsub_is_subscriber(session) &&
+           !host->shared->budget.pressed && host->ready(host->host) && !is_upgrading(host);
 }
 
 static void resume(struct gr_redis *session, struct gr_redis_command *cmd)
@@ -161,6 +160,14 @@ static void replace_reply(struct gr_redis *session, struct gr_redis_unit *unit, 
     gr_writer_deinit(&text);
 }
 
+static void send_reply(struct gr_redis *session, const struct gr_redis_unit *unit)
+{
+    for (uint32_t i = 0; unit->is_block && i <= unit->commands.count; i++)
+        gr_resp_simple(&(struct gr_resp){.to = &session->output}, i == 0 ? "OK" : "QUEUED");
+    gr_write_bytes(&session->output, gr_bytes(session->transaction.reply.data + unit->reply_begin,
+                                         unit->reply_end - unit->reply_begin));
+}
+
 static void send_replies(struct gr_redis *session, uint8_t units)
 {
     struct gr_redis_transaction *tx = &session->transaction;
@@ -177,10 +184,8 @@ static void send_replies(struct gr_redis *session, uint8_t units)
             kept += unit->published_end - from;
         }
         from = unit->published_end;
-        for (uint32_t k = 0; unit->is_block && k <= unit->commands.count; k++)
-            gr_resp_simple(&(struct gr_resp){.to = &session->output}, k == 0 ? "OK" : "QUEUED");
-        gr_write_bytes(&session->output,
-            gr_bytes(tx->reply.data + unit->reply_begin, unit->reply_end - unit->reply_begin));
+        if (!session->replies_off)
+            send_reply(session, unit);
         count(session, unit);
     }
     session->output.bad |= tx->reply.bad;

@@ -58,8 +58,8 @@ static void declare_keys(struct gr_redis_transaction *tx, const struct gr_redis_
                 key[k] = declared->key[k];
             declared->key = key;
         }
-        key[declared->count++] = (struct gr_declared_key){
-            gr_key_copy(&tx->arena, &cmd->key[i]), gr_scope_copy(&tx->arena, &names)};
+        key[declared->count++] = (struct gr_declared_key){gr_key_copy(&tx->arena, &cmd->key[i]),
+            gr_scope_copy(&tx->arena, &names), gr_request_ignores_string(&cmd->ask)};
     }
 }
 

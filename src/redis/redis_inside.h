@@ -142,8 +142,11 @@ struct gr_redis_order {
     uint32_t count;                     // of the commands from there on
     uint32_t window;                    // redis_order-4; 0: GR_REDIS_WINDOW
     uint64_t run;                       // that a further plain write may join, or 0
+    size_t run_bytes;                   // redis_order-6
     struct gr_instant floor;            // redis_order-2
-    struct gr_list repeats;             // commands that come before the input
+    struct gr_instant locked_at,
+        locks_after;        // redis_order-7; the first is 0 outside such a transaction
+    struct gr_list repeats; // commands that come before the input
 };
 
 struct gr_redis_command {
@@ -436,6 +439,9 @@ void gr_redis_order_classify(const struct gr_redis *session, struct gr_redis_com
 bool gr_redis_order_admits(const struct gr_redis *session, const struct gr_redis_command *cmd);
 void gr_redis_order_start(struct gr_redis *session, struct gr_redis_command *cmd);
 void gr_redis_order_settle(struct gr_redis *session);
+// A repeated read begins or ends as a transaction.
+void gr_redis_order_begin_locked_read(struct gr_redis *session);
+void gr_redis_order_end_locked_read(struct gr_redis *session);
 // Before the result is taken. It may void the command.
 void gr_redis_order_on_result(
     struct gr_redis *session, struct gr_redis_call *call, const struct gr_result *result);

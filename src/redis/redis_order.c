@@ -12,11 +12,15 @@
 //   redis_order-4  Each repetition halves the number of reads that are under way together, and each settled read adds one.
 //   redis_order-5  An MSET of up to RUN_KEYS_MAX ordinary keys is a run of its own. Any other MSET is a transaction, and
 //       so is one that the core has rejected for that (run-4), and a DEL of several keys.
+//   redis_order-6  A run with several writes has at most RUN_BYTES_MAX, because they must all arrive before their
+//       reservations end.
+//   redis_order-7  A read that has run as a transaction has delayed the writers of its keys. The next such transaction
+//       of the connection leaves them half of that time first.
 //
 // Owns: session->order, with the commands that wait to be repeated.
 #include "redis/redis_inside.h"
 
-enum { RUN_KEYS_MAX = 1000, ATTEMPTS_MAX = 2 };
+enum { RUN_KEYS_MAX = 1000, RUN_BYTES_MAX = 1 << 20, ATTEMPTS_MAX = 2 };
 
 static struct gr_redis_command *next_of(const struct gr_redis_command *cmd)
 {
@@ -35,6 +39,19 @@ static bool has_strict_key(const struct gr_redis *session, const struct gr_redis
     return false;
 }
 
+static size_t bytes_of(const struct gr_redis_command *cmd)
+{
+    size_t bytes = 0;
+    for (uint32_t i = 1; i < cmd->arg_count; i++)
+        bytes += cmd->arg[i].size;
+    return bytes;
+}
+
+static bool fits_run(const struct gr_redis_command *cmd)
+{
+    return cmd->total == 1 || (cmd->total <= RUN_KEYS_MAX && bytes_of(cmd) <= RUN_BYTES_MAX);
+}
+
 void gr_redis_order_classify(const struct gr_redis *session, struct gr_redis_command *cmd)
 {
     const struct gr_request *ask = &cmd->ask;
@@ -44,7 +61,7 @@ void gr_redis_order_classify(const struct gr_redis *session, struct gr_redis_com
         return;
     if (ask->op == GR_OP_GET && !cmd->writes)
         cmd->turn.kind = GR_REDIS_PLAIN_READ;
-    else if (is_write && cmd->total <= RUN_KEYS_MAX && !has_strict_key(session, cmd))
+    else if (is_write && fits_run(cmd) && !has_strict_key(session, cmd))
         cmd->turn.kind = GR_REDIS_PLAIN_WRITE;
     else if (cmd->total > 1 && ask->op == GR_OP_UPDATE && !cmd->inner) // redis_order-5
         cmd->is_atomic = is_write || ask->verb == GR_VERB_DELETE;
@@ -59,7 +76,8 @@ bool gr_redis_order_admits(const struct gr_redis *session, const struct gr_redis
     if (kind != order->unsettled->turn.kind || kind == GR_REDIS_OTHER) // redis_order-1
         return false;
     if (kind == GR_REDIS_PLAIN_WRITE)
-        return order->run != 0 && cmd->total == 1;
+        return order->run != 0 && cmd->total == 1 &&
+               order->run_bytes + bytes_of(cmd) <= RUN_BYTES_MAX;
     return order->window == 0 || order->count < order->window;
 }
 
@@ -83,6 +101,8 @@ static void start_write(struct gr_redis *session, struct gr_redis_command *cmd, 
         order->run = is_command || gr_redis_has_more(session) ? ++session->host.shared->runs : 0;
     cmd->turn.run = (struct gr_run_tag){order->run, is_command ? (uint16_t)cmd->total : 0, false};
     cmd->turn.unordered = cmd->total;
+    if (order->run != 0)
+        order->run_bytes = (is_first ? 0 : order->run_bytes) + bytes_of(cmd);
     if (!is_command)
         return;
     order->run = 0;
@@ -155,6 +175,26 @@ static void repeat(struct gr_redis *session)
     order->window = GR_MAX(order->count / 2, 1U);
     order->unsettled = NULL;
     order->count = 0;
+}
+
+// redis_order-7.
+void gr_redis_order_begin_locked_read(struct gr_redis *session)
+{
+    struct gr_redis_order *order = &session->order;
+    struct gr_instant now = session->host.now(session->host.host);
+    order->locked_at.ns = GR_MAX(now.ns, order->locks_after.ns);
+    session->rests = order->locked_at.ns > now.ns;
+    if (session->rests)
+        session->host.timer(
+            session->host.host, session, (struct gr_span){order->locked_at.ns - now.ns});
+}
+
+void gr_redis_order_end_locked_read(struct gr_redis *session)
+{
+    struct gr_redis_order *order = &session->order;
+    struct gr_instant now = session->host.now(session->host.host);
+    order->locks_after.ns = now.ns + (now.ns - order->locked_at.ns) / 2;
+    order->locked_at.ns = 0;
 }
 
 // ---- results ---------------------------------------------------------------------------------

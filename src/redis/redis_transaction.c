@@ -83,6 +83,8 @@ void gr_redis_transaction_begin(
                            .data;
     cmd->sample.spec = NULL;
     tx->tag.only_reads = tx->block ? !session->batch.may_write : !may_write(cmd->spec);
+    if (cmd->is_atomic && !cmd->writes)
+        gr_redis_order_begin_locked_read(session);
     tx->first = commands->first;
     tx->left = commands->count;
     gr_redis_declare(session, cmd);
@@ -105,6 +107,8 @@ void gr_redis_transaction_of_one(struct gr_redis *session, struct gr_redis_comma
 void gr_redis_transaction_end(struct gr_redis *session)
 {
     struct gr_redis_transaction *tx = &session->transaction;
+    if (session->order.locked_at.ns != 0)
+        gr_redis_order_end_locked_read(session);
     if (tx->open) {                // the session is being freed
         tx->tag.continues = false; // it must not overtake the requests that still wait (turn-5)
         struct gr_request abort = {

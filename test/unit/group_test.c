@@ -55,6 +55,14 @@ static void blocks_and_scripts(void)
     trio_check(grouped() == 6, "the last read is no unit");
 }
 
+static void without_replies(void)
+{
+    (void)send_all(B, "CLIENT REPLY OFF;INCR a;INCR b;INCR c;INCR a;CLIENT REPLY ON");
+    expect_all(B, 1, "OK");
+    trio_check(grouped() == 4, "the writes share a commit");
+    trio_everywhere("MGET a b c", "[2 1 1]");
+}
+
 static void more_units_than_a_group(void)
 {
     char commands[2000] = "DEL n", replies[2000] = "0";
@@ -233,6 +241,7 @@ int main(void)
     static const struct trio_story stories[] = {
         {"pipelined writes of one key are one write", writes_of_one_key, 2, {GR_CANARY_NONE}},
         {"pipelined blocks and scripts keep their order", blocks_and_scripts, 2, {GR_CANARY_NONE}},
+        {"a pipeline without replies forms a group", without_replies, 2, {GR_CANARY_NONE}},
         {"a long pipeline forms full groups", more_units_than_a_group, 2, {GR_CANARY_NONE}},
         {"SET and WATCH are not combined", what_keeps_its_path, 2, {GR_CANARY_NONE}},
         {"a scan dissolves its group", barrier_dissolves, 2, {GR_CANARY_NONE}},

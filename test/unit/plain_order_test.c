@@ -168,6 +168,36 @@ static void overtaken_read_is_repeated(void)
     expect_replies(B, 2, "1 1");
 }
 
+// redis_order-3, redis_order-7. The set changes during every step.
+static void reader_of_a_busy_key_finishes(void)
+{
+    fill();
+    trio_expect(C, "ZADD z 1000 moved", "1");
+    trio_delay(B, true);
+    trio_begin(B, "ZRANGE z 0 -1");
+    for (int i = 0; i < 6; i++) {
+        (void)trio_ask(C, "ZADD z %d moved", i % 2 == 0 ? -1 : 1000);
+        trio_pass(TRIO_DELAY_MS / 2);
+    }
+    const char *reply = trio_ask(B, "%s", ""), *moved = strstr(reply, "moved");
+    trio_check(moved != nullptr && strstr(moved + 1, "moved") == nullptr, reply);
+    trio_check(gr_node_stats(trio_node(A)).lock_waits > 0, "the read has locked the key");
+}
+
+// gate-3.
+static void read_passes_a_block_without_writes(void)
+{
+    trio_expect(A, "SET k v", "OK");
+    trio_delay(B, true);
+    trio_begin(B, "MULTI\nGET k\nEXEC");
+    for (int ms = 0; ms < 1000 && gr_node_stats(trio_node(A)).locks == 0; ms++)
+        trio_pass(1);
+    trio_check(gr_node_stats(trio_node(A)).locks == 1, "the block has its lock");
+    trio_expect(C, "GET k", "v");
+    trio_check(trio_reached(A, GR_PROBE_READ_WAITED) == 0, "the read has not waited");
+    expect_replies(B, 3, "OK QUEUED [v]");
+}
+
 // changes-3.
 static void watch_sees_changes_that_cancel_out(void)
 {
@@ -225,6 +255,8 @@ int main(void)
         {"runs replace paged keys", runs_replace_paged_keys, 2, {}},
         {"a torn MGET is repeated", torn_read_is_repeated, 2, {}},
         {"a read that overtook an earlier one is repeated", overtaken_read_is_repeated, 2, {}},
+        {"the reader of a busy key finishes", reader_of_a_busy_key_finishes, 2, {}},
+        {"a read passes a block without writes", read_passes_a_block_without_writes, 2, {}},
         {"WATCH sees changes that cancel out", watch_sees_changes_that_cancel_out, 2,
             {GR_CANARY_WATCH_FORGETS}},
         {"a frozen coordinator is bypassed", frozen_coordinator_is_bypassed, 2, {}},

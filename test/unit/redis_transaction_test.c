@@ -85,6 +85,16 @@ static void failed_commit_is_one_error(void **state)
     expect_errors("-INCOMPLETE ", 1);
 }
 
+// redis_transaction-3.
+static void split_block_is_refused(void **state)
+{
+    (void)state;
+    ask("MULTI\r\nSET a 1\r\nSUBSCRIBE c\r\nGET a", "+OK\r\n+QUEUED\r\n+QUEUED\r\n+QUEUED\r\n");
+    say("EXEC\r\n");
+    assert_int_equal(host_waiting(&host), 0);
+    expect_errors("-EXECABORT ", 1);
+}
+
 static void wait_does_not_split(void **state)
 {
     (void)state;
@@ -217,6 +227,7 @@ int main(void)
         REDIS_TEST(time_never_falls),
         REDIS_TEST(restarts_end),
         REDIS_TEST(failed_commit_is_one_error),
+        REDIS_TEST(split_block_is_refused),
         REDIS_TEST(wait_does_not_split),
         REDIS_TEST(ttl_counts_from_the_start),
         REDIS_TEST(source_is_deleted_last),

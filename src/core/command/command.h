@@ -67,8 +67,6 @@ bool gr_decide_needs_total(const struct gr_request *request);
 bool gr_decide_only_adds(const struct gr_request *request);
 // decide-6. It names many fields of a hash, and needs none of their values.
 bool gr_decide_skips_values(const struct gr_request *request);
-// The request does not depend on the value of a string.
-bool gr_decide_ignores_string(const struct gr_request *request);
 // decide-7. It deletes the key, or elements that it names.
 bool gr_decide_removes(const struct gr_request *request);
 // For edit.c: the error of a command whose check of the collection's size has that result.

@@ -60,13 +60,6 @@ bool gr_decide_skips_values(const struct gr_request *request)
            (verb == GR_VERB_INSERT || verb == GR_VERB_REMOVE || verb == GR_VERB_RESTORE);
 }
 
-bool gr_decide_ignores_string(const struct gr_request *request)
-{
-    enum gr_verb verb = request->verb;
-    return request->op == GR_OP_UPDATE && (verb == GR_VERB_EXPIRE || verb == GR_VERB_PERSIST ||
-                                              verb == GR_VERB_LOCK || gr_update_is_plain(request));
-}
-
 bool gr_decide_removes(const struct gr_request *request)
 {
     enum gr_verb verb = request->verb;
@@ -140,7 +133,7 @@ static struct effect append(
 static struct effect compute(
     struct gr_node *node, const struct gr_request *request, const struct gr_sibling *old)
 {
-    gr_assert(old == NULL || !old->bare || gr_decide_ignores_string(request));
+    gr_assert(old == NULL || !old->bare || gr_request_ignores_string(request));
     struct effect none = {0}, touch = {.action = TOUCH, .expires = request->expires, .integer = 1};
     switch (request->verb) {
     case GR_VERB_SET:
@@ -427,7 +420,7 @@ static void repeat_removal(struct gr_node *node, struct gr_decision *d)
 
 void gr_decide(struct gr_node *node, struct gr_decision *d)
 {
-    gr_assert(gr_record_has_needed_values(d->seen) || gr_decide_ignores_string(d->request));
+    gr_assert(gr_record_has_needed_values(d->seen) || gr_request_ignores_string(d->request));
     gr_assert(gr_dot_is_provisional(&d->dot));
     d->read = (struct gr_result){.now = d->now};
     gr_get_show(node, d->seen, &d->read);

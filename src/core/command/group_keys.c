@@ -28,6 +28,7 @@ struct declared {
     struct gr_key key;
     struct gr_scope scope;
     bool is_unnamed; // group_keys-3: a unit has declared no elements
+    bool needs_string;
     bool must_agree;
     uint8_t r, pr, w, pw, dw;
 };
@@ -41,8 +42,10 @@ static struct declared *find(const struct gr_tx_group *group, uint64_t hash)
 }
 
 static void add(const struct gr_node *node, struct gr_tx_group *group,
-    const struct gr_request *first, const struct gr_key *key, const struct gr_scope *scope)
+    const struct gr_request *first, const struct gr_declared_key *declared)
 {
+    const struct gr_key *key = &declared->key;
+    const struct gr_scope *scope = &declared->scope;
     struct gr_arena *arena = &group->call.arena;
     struct declared *known = find(group, key->hash);
     if (known == NULL) {
@@ -61,6 +64,7 @@ static void add(const struct gr_node *node, struct gr_tx_group *group,
                     known->scope.count + scope->count <=
                         GR_MIN((uint32_t)NAMES_MAX, node->config.batch_elements);
     known->is_unnamed |= !is_named;
+    known->needs_string |= !declared->ignores_string;
     if (!is_named)
         return;
     struct gr_scope names = gr_scope_copy(
@@ -73,10 +77,11 @@ void gr_group_declare(
 {
     const struct gr_declaration *declared = first->transaction.declared;
     gr_assert(group->stage == GR_GROUP_GATHERS); // group-1
-    add(node, group, first, &first->key, &first->scope);
+    add(node, group, first,
+        &(struct gr_declared_key){first->key, first->scope, gr_request_ignores_string(first)});
     for (uint32_t i = 0; i < declared->count; i++) // the quorums of another bucket are not known
         if (gr_bytes_equal(declared->key[i].key.bucket, first->key.bucket))
-            add(node, group, first, &declared->key[i].key, &declared->key[i].scope);
+            add(node, group, first, &declared->key[i]);
 }
 
 // An error is left to the step that uses the key, unless the transaction has failed.
@@ -103,6 +108,7 @@ static void load(struct gr_node *node, struct gr_tx_group *group, const struct d
             .verb = GR_VERB_LOAD,
             .key = key->key,
             .scope = scope,
+            .describes = !key->needs_string,
             .transaction = group->tag,
             .must_agree = key->must_agree,
             .r = key->r,

@@ -193,7 +193,7 @@ static void load(struct gr_node *node, struct gr_transaction *tx, struct gr_used
     command.counted = gr_decide_counts(&step->request) && key->exceptions == NULL;
     command.bare = key->copy.skips_values && key->exceptions == NULL;
     command.ignores_string =
-        node->config.spoken >= GR_SPOKEN_KEPT_VALUE && gr_decide_ignores_string(&step->request);
+        node->config.spoken >= GR_SPOKEN_KEPT_VALUE && gr_request_ignores_string(&step->request);
     key->loading = true;
     tx->loading++;
     struct gr_asker asker = {

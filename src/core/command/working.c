@@ -274,7 +274,7 @@ bool gr_working_view(struct gr_node *node, struct gr_working *copy,
         return false;
     *ret = copy->state.record;
     if (!gr_record_complete(&(struct gr_record){.sibling = ret->sibling, .count = ret->count}) &&
-        !gr_decide_ignores_string(request)) // kept_value-2
+        !gr_request_ignores_string(request)) // kept_value-2
         return false;
     bool pushes = request->op == GR_OP_UPDATE && request->verb == GR_VERB_INSERT &&
                   needed.type == GR_TYPE_LIST && needed.section != NULL;

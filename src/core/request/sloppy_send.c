@@ -35,6 +35,7 @@ bool gr_sloppy_give(
                           ? gr_hint_keep(node, message, &to_here, message->id)
                           : gr_replica_take(node, message, &to_here, message->id);
     put->inside = false;
+    put->disk_full |= err == GR_ERR_NO_SPACE || put->refused == GR_ERR_NO_SPACE;
     return err == GR_OK && put->refused == GR_OK;
 }
 
