@@ -175,7 +175,7 @@ static void reader_of_a_busy_key_finishes(void)
     trio_expect(C, "ZADD z 1000 moved", "1");
     trio_delay(B, true);
     trio_begin(B, "ZRANGE z 0 -1");
-    for (int i = 0; i < 6; i++) {
+    for (int i = 0; i < 100 && gr_node_stats(trio_node(A)).lock_waits == 0; i++) {
         (void)trio_ask(C, "ZADD z %d moved", i % 2 == 0 ? -1 : 1000);
         trio_pass(TRIO_DELAY_MS / 2);
     }
