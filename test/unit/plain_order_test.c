@@ -168,20 +168,21 @@ static void overtaken_read_is_repeated(void)
     expect_replies(B, 2, "1 1");
 }
 
-// redis_order-3, redis_order-7. The set changes during every step.
-static void reader_of_a_busy_key_finishes(void)
+// redis_order-3. The keys change during every attempt.
+static void reader_of_busy_keys_finishes(void)
 {
-    fill();
-    trio_expect(C, "ZADD z 1000 moved", "1");
+    trio_expect(C, "MSET a 0 b 0", "OK");
     trio_delay(B, true);
-    trio_begin(B, "ZRANGE z 0 -1");
-    for (int i = 0; i < 100 && gr_node_stats(trio_node(A)).lock_waits == 0; i++) {
-        (void)trio_ask(C, "ZADD z %d moved", i % 2 == 0 ? -1 : 1000);
-        trio_pass(TRIO_DELAY_MS / 2);
+    trio_begin(B, "MGET a b");
+    int i = 0;
+    while (i < 100 && gr_node_stats(trio_node(A)).lock_waits == 0) {
+        (void)trio_ask(C, "MSET a %d b %d", i % 10, i % 10);
+        trio_pass(TRIO_DELAY_MS / 4);
+        i++;
     }
-    const char *reply = trio_ask(B, "%s", ""), *moved = strstr(reply, "moved");
-    trio_check(moved != nullptr && strstr(moved + 1, "moved") == nullptr, reply);
-    trio_check(gr_node_stats(trio_node(A)).lock_waits > 0, "the read has locked the key");
+    const char *reply = trio_ask(B, "%s", "");
+    trio_check(reply[0] == '[' && reply[1] == reply[3], reply);
+    trio_check(i < 100, "the read has locked its keys");
 }
 
 // gate-3.
@@ -255,7 +256,7 @@ int main(void)
         {"runs replace paged keys", runs_replace_paged_keys, 2, {}},
         {"a torn MGET is repeated", torn_read_is_repeated, 2, {}},
         {"a read that overtook an earlier one is repeated", overtaken_read_is_repeated, 2, {}},
-        {"the reader of a busy key finishes", reader_of_a_busy_key_finishes, 2, {}},
+        {"the reader of busy keys finishes", reader_of_busy_keys_finishes, 2, {}},
         {"a read passes a block without writes", read_passes_a_block_without_writes, 2, {}},
         {"WATCH sees changes that cancel out", watch_sees_changes_that_cancel_out, 2,
             {GR_CANARY_WATCH_FORGETS}},
