@@ -505,6 +505,13 @@ static int awaited(const struct gr_put *put, uint16_t member)
     return position >= 0 && (put->awaited >> position & 1) ? position : -1;
 }
 
+// Only a coordinator answers like that.
+static bool is_about_order(enum gr_err status)
+{
+    return status == GR_ERR_NOT_COORDINATOR || status == GR_ERR_KEY_LOCKED ||
+           status == GR_ERR_READ_FIRST;
+}
+
 void gr_put_on_drawn(struct gr_node *node, uint16_t peer, const struct gr_message *message)
 {
     struct gr_put *put = gr_call_find(node, GR_CALL_PUT, message->id);
@@ -514,9 +521,11 @@ void gr_put_on_drawn(struct gr_node *node, uint16_t peer, const struct gr_messag
             gr_compose_send_unused(node, put, &message->key, &message->drawn.dot);
         return;
     }
+    if (!put->seeks && is_about_order(message->status)) // It answers an earlier question.
+        return;
     if (peer == put->target && !put->is_blocked)
         gr_peer_answered(node, peer, GR_ASK_DRAW, put->sent_at);
-    if (message->status == GR_ERR_KEY_LOCKED && put->seeks) {
+    if (message->status == GR_ERR_KEY_LOCKED) {
         gr_reach_alive(node, peer);
         on_notice(node, put);
     } else if (message->status != GR_OK) {
