@@ -241,6 +241,34 @@ static void bypassing_set_reads_first(void)
     trio_everywhere("GET n", "7");
 }
 
+static uint64_t bypassing_call;
+
+static bool note_bypass(int from, int to, const struct gr_message *message, size_t frame_bytes)
+{
+    (void)from, (void)to, (void)frame_bytes;
+    if (message->type == GR_MSG_DRAW && !message->draw.is_ordered)
+        bypassing_call = message->id;
+    return false;
+}
+
+// put_dot-1. A is the only owner. It refuses the first question when it has been asked the second.
+static void late_refusal_is_ignored(void)
+{
+    trio_anew_with(1);
+    bypassing_call = 0;
+    trio_watch(note_bypass);
+    trio_drop(GR_MSG_DRAWN, true);
+    trio_begin(B, "SET k v");
+    for (int ms = 0; ms < 1000 && bypassing_call == 0; ms++)
+        trio_pass(1);
+    trio_check(bypassing_call != 0, "the write has given up its coordinator");
+    struct gr_message refusal = {
+        .type = GR_MSG_DRAWN, .id = bypassing_call, .status = GR_ERR_NOT_COORDINATOR};
+    trio_event(B, (struct gr_event){.type = GR_EVENT_MESSAGE, .peer = A, .message = &refusal});
+    trio_drop(GR_MSG_DRAWN, false);
+    trio_expect(B, "", "OK");
+}
+
 int main(void)
 {
     static const struct trio_story stories[] = {
@@ -261,6 +289,7 @@ int main(void)
         {"WATCH sees changes that cancel out", watch_sees_changes_that_cancel_out, 2,
             {GR_CANARY_WATCH_FORGETS}},
         {"a frozen coordinator is bypassed", frozen_coordinator_is_bypassed, 2, {}},
+        {"a late refusal of the coordinator is ignored", late_refusal_is_ignored, 2, {}},
         {"a SET without its coordinator reads first", bypassing_set_reads_first, 2,
             {GR_CANARY_SET_MISSES}},
     };
