@@ -289,7 +289,7 @@ int main(void)
         {"WATCH sees changes that cancel out", watch_sees_changes_that_cancel_out, 2,
             {GR_CANARY_WATCH_FORGETS}},
         {"a frozen coordinator is bypassed", frozen_coordinator_is_bypassed, 2, {}},
-        {"a late refusal of the coordinator is ignored", late_refusal_is_ignored, 2, {}},
+        {"a late refusal of the coordinator is ignored", late_refusal_is_ignored, 1, {}},
         {"a SET without its coordinator reads first", bypassing_set_reads_first, 2,
             {GR_CANARY_SET_MISSES}},
     };
