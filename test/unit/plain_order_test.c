@@ -132,6 +132,54 @@ static void waiting_run_reserves_nothing(void)
     trio_everywhere("MGET c d", "[1 2]");
 }
 
+// run-2.
+static void run_waits_for_its_first_busy_key(void)
+{
+    trio_hold_lock("b", true);
+    trio_hold_lock("c", true);
+    trio_begin(B, "SET a 1\nSET b 1\nSET c 1");
+    trio_pass(5);
+    trio_check(trio_stored(C, "a").count == 1 && trio_stored(C, "c").count == 0, "only a is set");
+    trio_hold_lock("b", false);
+    expect_replies(B, 3, "OK OK OK");
+}
+
+// run-5.
+static void refused_mset_writes_nothing(void)
+{
+    trio_hold_lock("a", true);
+    trio_expect(B, "MSET a 1 b 1", "-BUSY");
+    trio_hold_lock("a", false);
+    trio_everywhere("MGET a b", "[nil nil]");
+}
+
+static void nodes_stop_while_requests_wait(void)
+{
+    trio_drop(GR_MSG_DELTA, true);
+    trio_hold_lock("b", true);
+    trio_begin(B, "SET a 1\nSET b 1");
+    trio_begin(C, "GET b");
+    trio_pass(5);
+    trio_restart(B);
+    trio_restart(A);
+    trio_drop(GR_MSG_DELTA, false);
+    trio_check(trio_ask(C, "%s", "")[0] != '-', "the waiting read succeeds");
+}
+
+// get_order-3.
+static void expiry_is_a_change(void)
+{
+    delay(GR_MSG_READ, "b", nullptr);
+    trio_config(B)->read_batch_max = 0;
+    trio_restart(B);
+    trio_drop(GR_MSG_MATCH, true); // The expired keys are not removed.
+    int64_t at_ms = trio_ms() + TRIO_DELAY_MS / 2;
+    trio_check(strcmp(trio_ask(C, "SET a 1 PXAT %lld", (long long)at_ms), "OK") == 0, "a is set");
+    trio_check(strcmp(trio_ask(C, "SET b 1 PXAT %lld", (long long)at_ms), "OK") == 0, "b is set");
+    trio_pass(1);
+    trio_expect(B, "MGET a b", "[nil nil]");
+}
+
 // run-4, put_dot-4.
 static void runs_replace_paged_keys(void)
 {
@@ -281,6 +329,10 @@ int main(void)
             {GR_CANARY_RUN_SENT_EARLY}},
         {"two MSETs leave no mixture", crossing_msets, 2, {GR_CANARY_RUN_SHARES_KEYS}},
         {"a waiting run reserves nothing", waiting_run_reserves_nothing, 2, {}},
+        {"a run waits for its first busy key", run_waits_for_its_first_busy_key, 2, {}},
+        {"a refused MSET writes nothing", refused_mset_writes_nothing, 2, {}},
+        {"nodes stop while requests wait", nodes_stop_while_requests_wait, 2, {}},
+        {"an expiry is a change", expiry_is_a_change, 2, {}},
         {"runs replace paged keys", runs_replace_paged_keys, 2, {}},
         {"a torn MGET is repeated", torn_read_is_repeated, 2, {}},
         {"a read that overtook an earlier one is repeated", overtaken_read_is_repeated, 2, {}},

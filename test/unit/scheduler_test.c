@@ -176,8 +176,13 @@ static bool abort_stays_behind(void)
     scheduler->delay.us = 50000;
     gr_start_add(scheduler, &step);
     gr_start_add(scheduler, &abort);
+    struct gr_start rest = {
+        .request = &(struct gr_request){.op = GR_OP_UPDATE, .run.continues = true},
+        .arrived = model_now()};
     bool is_first =
         gr_start_next(scheduler, model_now(), false) == &step && step.queue == &scheduler->overdue;
+    gr_start_add(scheduler, &rest); // run-5
+    is_first &= gr_start_next(scheduler, model_now(), false) == &rest;
     model_reset();
     return is_first;
 }

@@ -235,6 +235,8 @@ bool gr_run_is_ready(const struct gr_node *node, const struct gr_put *put);
 void gr_run_on_dot(struct gr_node *node, struct gr_put *put);
 void gr_run_on_blocked(struct gr_node *node, struct gr_put *put);
 void gr_run_leave(struct gr_node *node, struct gr_put *put);
+// The put leaves without a dot.
+void gr_run_on_rejected(struct gr_node *node, struct gr_put *put, enum gr_err err);
 void gr_run_timer(struct gr_node *node, struct gr_call *call);
 void gr_runs_deinit(struct gr_node *node);
 

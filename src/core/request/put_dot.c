@@ -40,7 +40,7 @@ static void wake_at(struct gr_node *node, struct gr_put *put, struct gr_instant 
 
 static void reject(struct gr_node *node, struct gr_put *put, enum gr_err err)
 {
-    gr_run_leave(node, put);
+    gr_run_on_rejected(node, put, err);
     gr_put_reject(node, put, err);
 }
 

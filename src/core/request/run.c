@@ -11,7 +11,7 @@
 //   run-4  A command that has had to wait ATTEMPTS_MAX times, or that meets a paged or strict key, is rejected with GR_ERR_RESTART.
 //       The host then runs it as a transaction.
 //   run-5  A command asks for no dot before all its writes have arrived. If one was refused, the others are rejected
-//       likewise after failover_timeout.
+//       likewise after failover_timeout. If one gets no dot, the others share its error.
 //
 // The events of a put only set the run's timer, because they can arrive while the run asks for a dot.
 //
@@ -30,7 +30,8 @@ struct gr_run {
     uint32_t size, missing;      // of its command; the writes that have not arrived
     uint32_t holding;            // puts
     uint8_t attempts;
-    bool must_retract; // `blocked` is new
+    enum gr_err refusal; // run-5
+    bool must_retract;   // `blocked` is new
 };
 
 static struct gr_put *put_of(struct gr_list_node *link)
@@ -100,6 +101,13 @@ void gr_run_leave(struct gr_node *node, struct gr_put *put)
     wake(node, run);
 }
 
+void gr_run_on_rejected(struct gr_node *node, struct gr_put *put, enum gr_err err)
+{
+    if (put->run != NULL && is_command(put->run))
+        put->run->refusal = err;
+    gr_run_leave(node, put);
+}
+
 // ---- advancing -------------------------------------------------------------------------------
 
 static void retract(struct gr_node *node, struct gr_run *run, struct gr_put *put)
@@ -150,7 +158,9 @@ static bool may_ask(const struct gr_run *run)
 static bool step(struct gr_node *node, struct gr_run *run)
 {
     struct gr_put *first = put_of(run->puts.first);
-    if (run->must_retract) {
+    if (run->refusal != GR_OK) {
+        reject_all(node, run, run->refusal);
+    } else if (run->must_retract) {
         run->must_retract = false;
         if (run->blocked != NULL)
             give_way(node, run);
