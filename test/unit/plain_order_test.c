@@ -135,10 +135,11 @@ static void waiting_run_reserves_nothing(void)
 // run-2.
 static void run_waits_for_its_first_busy_key(void)
 {
+    delay(GR_MSG_DRAW, "b", nullptr); // The later key is reported as busy first.
     trio_hold_lock("b", true);
     trio_hold_lock("c", true);
     trio_begin(B, "SET a 1\nSET b 1\nSET c 1");
-    trio_pass(5);
+    trio_pass(2 * (int64_t)TRIO_DELAY_MS);
     trio_check(trio_stored(C, "a").count == 1 && trio_stored(C, "c").count == 0, "only a is set");
     trio_hold_lock("b", false);
     expect_replies(B, 3, "OK OK OK");
