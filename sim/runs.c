@@ -1,4 +1,4 @@
-// The plain reads and writes that a simulated connection sends together: MSET, MGET and pipelines.
+// The commands that a simulated connection sends together: MSET, MGET and pipelines.
 //
 // The client follows the rules of src/redis/redis_order.c. Where a session would repeat a read, the read is dropped from
 // the history.
@@ -14,10 +14,17 @@ static bool is_settled(const struct sim_tx_step *step)
     return step->state > SIM_SENT || step->is_ordered;
 }
 
-// The first step of the reads or the writes to which that step belongs.
+bool sim_run_is_command(const struct sim_tx_step *step)
+{
+    return !is_read(step) && (step->verb != GR_VERB_SET || step->nx || step->want_old);
+}
+
+// The first step of the reads or the plain writes to which that step belongs. Any other command is alone.
 static int first_of_run(const struct sim_tx_op *op, int index)
 {
-    while (index > 0 && is_read(&op->step[index - 1]) == is_read(&op->step[index]))
+    const struct sim_tx_step *step = op->step;
+    while (index > 0 && is_read(&step[index - 1]) == is_read(&step[index]) &&
+           !sim_run_is_command(&step[index - 1]) && !sim_run_is_command(&step[index]))
         index--;
     return index;
 }
@@ -32,7 +39,7 @@ bool sim_run_admits(const struct sim_tx_op *op, int index)
 
 struct gr_run_tag sim_run_tag(const struct sim *sim, const struct sim_tx_op *op, int index)
 {
-    if (op->run == SIM_RUN_NONE || is_read(&op->step[index]))
+    if (op->run == SIM_RUN_NONE || is_read(&op->step[index]) || sim_run_is_command(&op->step[index]))
         return (struct gr_run_tag){};
     bool is_command = op->run == SIM_RUN_COMMAND;
     return (struct gr_run_tag){.number = (uint64_t)((op - sim->transactions.op) * SIM_TX_STEPS_MAX +

@@ -233,6 +233,8 @@ static void draw_run(struct sim_transactions *all, struct sim_tx_op *op)
         reads ^= op->run == SIM_RUN_PIPELINE && below(all, 4) == 0;
         if (reads)
             add_read(op, key);
+        else if (op->run == SIM_RUN_PIPELINE && below(all, 2) == 0)
+            add_command(all, op, key);
         else
             add(op, key, GR_VERB_SET)->number = 1 + below(all, 1000000);
     }
@@ -322,6 +324,7 @@ static void send_step(struct sim *sim, struct sim_tx_op *op, int index)
         .nx = step->nx,
         .want_old = step->want_old || step->verb == GR_VERB_POP,
         .last = step->last,
+        .announces = op->run == SIM_RUN_PIPELINE && sim_run_is_command(step),
         .add = step->verb == GR_VERB_ADD ? GR_ADD_WHOLE : GR_ADD_NOTHING,
         .amount = step->number * GR_NUMBER_ONE,
         .limit = step->verb == GR_VERB_POP && !step->trims};
@@ -545,7 +548,7 @@ static void keep_reply(struct sim *sim, struct sim_tx_step *step, const struct g
     step->written = result->written;
     step->integer = result->integer;
     step->changed_ns = result->changed_at.ns;
-    step->now = result->now.ms;
+    step->now = sim_run_is_command(step) ? step->now : result->now.ms;
     step->shown =
         result->err == GR_OK ? sim_transactions_shown(sim, result) : (struct sim_tx_value){0};
 }

@@ -182,6 +182,8 @@ void sim_transactions_read_all(struct sim *sim);
 // The step of a run may be sent.
 bool sim_run_admits(const struct sim_tx_op *op, int index);
 struct gr_run_tag sim_run_tag(const struct sim *sim, const struct sim_tx_op *op, int index);
+// It is neither a read nor a plain write.
+bool sim_run_is_command(const struct sim_tx_step *step);
 // Returns false while a step has no reply. Otherwise it sets the outcome.
 bool sim_run_end(const struct sim *sim, struct sim_tx_op *op);
 

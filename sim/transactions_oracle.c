@@ -152,8 +152,10 @@ void sim_transactions_saw(
         uint64_t ticket = i == 0 ? command->request.ticket : command->combined[i - 1];
         struct sim_tx_op *op =
             &sim->transactions.op[(ticket - TRANSACTION_TICKET) / (SIM_TX_STEPS_MAX + 1)];
-        if (op->run != SIM_RUN_NONE)
+        if (op->run != SIM_RUN_NONE) {
+            op->step[(ticket - TRANSACTION_TICKET) % (SIM_TX_STEPS_MAX + 1)].now = read->now.ms;
             continue;
+        }
         op->now = read->now.ms;
         op->step[0].follows = sim->transactions.written[op->step[0].key];
         op->combined = next;

@@ -238,7 +238,7 @@ enum gr_effect_type {
     GR_EFFECT_SCAN,
     GR_EFFECT_REPLY,
     GR_EFFECT_ACKED,
-    GR_EFFECT_ORDERED, // the plain write of `ticket` has taken effect, although it has no reply yet
+    GR_EFFECT_ORDERED, // the write of `ticket` has taken effect, although it has no reply yet
     GR_EFFECT_LOG,     // text, about `partition`; UINT32_MAX if it concerns no partition
     GR_EFFECT_HOLDS,   // what this node holds is `holds` now, durably: the others are to know
     GR_EFFECT_WORD,    // likewise what it says of actors that are over: `word`

@@ -130,7 +130,7 @@ struct gr_redis_turn {
     struct gr_instant began, changed_at;
     struct gr_run_tag run;
     uint32_t requests;          // that it has sent
-    uint32_t unordered;         // of a plain write: the calls that have not taken effect
+    uint32_t unordered;         // if it settles early: the calls that have not taken effect
     uint8_t attempts;           // that were not atomic
     bool is_void;               // Its reply is discarded.
     bool is_torn;               // That is because it was not atomic.

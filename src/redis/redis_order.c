@@ -3,8 +3,9 @@
 // A command is settled when it has taken effect, which can be long before its reply. Consecutive plain reads are
 // under way together, and so are consecutive plain writes. The core orders those writes (core/request/run.c).
 //
-//   redis_order-1  Any other command starts when all earlier ones are settled, and is settled with its result. A plain
-//       write is settled when it has been sent to the replicas, because its key is reserved until then (gate-1).
+//   redis_order-1  Any other command starts when all earlier ones are settled. It is settled with its result, or when its
+//       coordinator announces its only write (execute-11). A plain write is settled when it has been sent to the replicas,
+//       because its key is reserved until then (gate-1).
 //   redis_order-2  A read is settled if no earlier read has found a change that is later than its own start. Otherwise
 //       it is repeated, and so are the reads behind it.
 //   redis_order-3  A read with several requests is repeated too if one of its keys has changed since its start. It then
@@ -124,6 +125,10 @@ void gr_redis_order_start(struct gr_redis *session, struct gr_redis_command *cmd
                !(is_first && cmd->spec->take == gr_redis_take_get)) {
         cmd->turn.began = session->host.now(session->host.host);
         keep_words(cmd);
+    } else if (cmd->total == 1 && cmd->ask.op == GR_OP_UPDATE && !cmd->barrier &&
+               gr_redis_has_more(session)) {
+        cmd->ask.announces = true;
+        cmd->turn.unordered = 1;
     }
 }
 
@@ -204,12 +209,16 @@ static bool is_outdated(const struct gr_redis_order *order, const struct gr_redi
     return cmd->turn.kind == GR_REDIS_PLAIN_READ && cmd->turn.began.ns < order->floor.ns;
 }
 
+static bool settles_early(const struct gr_redis_command *cmd)
+{
+    return cmd->turn.kind == GR_REDIS_PLAIN_WRITE || cmd->ask.announces;
+}
+
 void gr_redis_order_settle(struct gr_redis *session)
 {
     struct gr_redis_order *order = &session->order;
     for (struct gr_redis_command *cmd; (cmd = order->unsettled) != NULL; order->count--) {
-        bool is_sent = cmd->turn.kind == GR_REDIS_PLAIN_WRITE && cmd->turn.unordered == 0 &&
-                       !cmd->turn.is_void;
+        bool is_sent = settles_early(cmd) && cmd->turn.unordered == 0 && !cmd->turn.is_void;
         if (!cmd->done && !is_sent)
             return;
         if (cmd->turn.is_void || is_outdated(order, cmd)) {
@@ -226,7 +235,7 @@ void gr_redis_order_settle(struct gr_redis *session)
 bool gr_redis_order_on_effect(struct gr_redis *session, struct gr_redis_call *call)
 {
     struct gr_redis_command *cmd = call->cmd;
-    if (cmd->inner || cmd->turn.kind != GR_REDIS_PLAIN_WRITE || call->is_ordered)
+    if (cmd->inner || !settles_early(cmd) || call->is_ordered)
         return false;
     call->is_ordered = true;
     if (--cmd->turn.unordered == 0)
@@ -248,5 +257,6 @@ void gr_redis_order_on_result(
         if (turn->is_torn || (cmd == session->order.unsettled && is_outdated(&session->order, cmd)))
             make_void(cmd);
     }
-    (void)gr_redis_order_on_effect(session, call);
+    if (turn->kind == GR_REDIS_PLAIN_WRITE) // Another command may make further calls.
+        (void)gr_redis_order_on_effect(session, call);
 }

@@ -162,6 +162,8 @@ static inline const struct gr_command *some_command(
     if (command->kind == GR_COMMAND_RUN) {
         request->sent = some_flag(random) ? some_u64(random) : 0;
         add_run(random, arena, request);
+        request->announces =
+            (command->mode == GR_MODE_ORDERED || command->mode == GR_MODE_AGREED) && some_flag(random);
         return command;
     }
     command->time_us = some_flag(random) ? (int64_t)some_u64(random) : 0;
@@ -323,7 +325,7 @@ static inline bool same_command(const struct gr_command *a, const struct gr_comm
     return a->kind == b->kind && same_request(&a->request, &b->request) &&
            a->transaction == b->transaction && a->age == b->age && a->has_lock == b->has_lock &&
            a->has_others == b->has_others && a->anyhow == b->anyhow &&
-           a->ignores_string == b->ignores_string && a->only_reads == b->only_reads &&
+           a->ignores_string == b->ignores_string && a->only_reads == b->only_reads && a->request.announces == b->request.announces &&
            a->counted == b->counted && a->keeps_lock == b->keeps_lock &&
            a->confirms == b->confirms && a->degraded == b->degraded &&
            a->accepts_full == b->accepts_full && a->fails_over == b->fails_over &&

@@ -106,6 +106,30 @@ static void write_waits_for_earlier_dots(void)
     expect_replies(B, 2, "OK OK");
 }
 
+// execute-11, redis_order-1.
+static void command_is_settled_before_its_sync(void)
+{
+    trio_expect(A, "DEL a b c s n h", "0"); // The elections sync too.
+    trio_hold_syncs(true);
+    for (int client = A; client <= B; client++) {
+        int64_t began_ms = trio_ms();
+        trio_begin(client, "SADD s x\nSET a 1\nINCR n\nSET b 1\nHSET h f v\nSET c 1");
+        expect_replies(client, 6, client == A ? "1 OK 1 OK 1 OK" : "0 OK 2 OK 0 OK");
+        trio_check(trio_ms() - began_ms < 2 * (int64_t)TRIO_DELAY_MS, "the writes share their syncs");
+    }
+}
+
+// execute-11.
+static void write_waits_for_an_earlier_command(void)
+{
+    trio_hold_lock("s", true);
+    trio_begin(B, "SADD s x\nSET a 1");
+    trio_pass(100);
+    trio_expect(C, "GET a", "nil");
+    trio_hold_lock("s", false);
+    expect_replies(B, 2, "1 OK");
+}
+
 // run-1, run-2. Each command gets one of its dots first.
 static void crossing_msets(void)
 {
@@ -326,6 +350,8 @@ int main(void)
         {"a dot reserves its key", dot_reserves_its_key, 2, {GR_CANARY_DOT_UNRESERVED}},
         {"a reservation ends without its write", reservation_ends_without_its_write, 2, {}},
         {"a read waits for a commit", read_waits_for_a_commit, 2, {GR_CANARY_READ_UNLOCKED}},
+        {"a command is settled before its sync", command_is_settled_before_its_sync, 2, {}},
+        {"a write waits for an earlier command", write_waits_for_an_earlier_command, 2, {}},
         {"a write waits for earlier dots", write_waits_for_earlier_dots, 2,
             {GR_CANARY_RUN_SENT_EARLY}},
         {"two MSETs leave no mixture", crossing_msets, 2, {GR_CANARY_RUN_SHARES_KEYS}},

@@ -77,5 +77,5 @@ void gr_command_acked(
     else
         gr_node_emit(
             node, &(struct gr_effect){
-                      .type = GR_EFFECT_ACKED, .ticket = ticket, .acks = acks, .durable = durable});
+                      .type = acks == 0 ? GR_EFFECT_ORDERED : GR_EFFECT_ACKED, .ticket = ticket, .acks = acks, .durable = durable});
 }

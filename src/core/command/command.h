@@ -30,7 +30,8 @@ void gr_request_start(struct gr_node *node, const struct gr_request *request);
 void gr_command_on_command(struct gr_node *node, uint16_t peer, const struct gr_message *message);
 // Also releases the peer's locks of a transaction that has ended here.
 void gr_command_on_ping(struct gr_node *node, uint16_t peer, const struct gr_message *message);
-// A write of a client request or a transaction of this node has more acknowledgements.
+// A write of a client request or a transaction of this node has more acknowledgements. With none, it has only
+// taken effect (execute-11).
 void gr_command_acked(
     struct gr_node *node, uint64_t transaction, uint64_t ticket, uint8_t acks, uint8_t durable);
 

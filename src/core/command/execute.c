@@ -5,7 +5,7 @@
 //   execute-1  The coordinator has its term before it reads the key at quorum R. It then queues for the lock, so the
 //       reads of a hot key overlap. Under the lock it merges the result with its own replica, which has every
 //       command that ran here earlier. An agreed write needs the answers of a majority of the owners, because
-//       plain writes bypass the coordinator. A hint therefore replaces a reachable owner only after failover_timeout.
+//       a plain write can bypass a slow coordinator. A hint therefore replaces a reachable owner only after failover_timeout.
 //       The state that another owner has sent replaces the read (route-6), unless it has a value that this node
 //       lacks. A strict key needs only this replica (term-4).
 //   execute-2  A merged command decides and writes its own copy without releasing the key's latch.
@@ -29,6 +29,8 @@
 //   execute-10  A coordinator without a replica is the last resort. Before it refuses a command because of a
 //       degraded read or a read of hints alone, it reads once more and gives the owners failover_timeout to
 //       answer. A silent one may have returned since its last ping, and a hint may have overtaken another.
+//   execute-11  A merged write takes effect when this replica has it, because reads include the coordinator. If its sender
+//       asks, it is told so at once. The next command of a pipeline then need not wait for a sync.
 //
 //   with a replica:  (ELECTING ->) READING -> (CHECKING ->) QUEUED -> (WRITING ->) (CONFIRMING ->) REPLYING
 //   if it is behind: READING -> QUEUED -> READING -> QUEUED -> ...

@@ -169,6 +169,7 @@ bool gr_task_merge(struct gr_node *node, struct gr_task *task, struct gr_term *t
     write.is_cold = task->is_cold;
     write.degraded = task->read.is_degraded || command->degraded;
     write.restores = command->request.verb == GR_VERB_RESTORE;
+    write.announces = command->request.announces && op != NULL && term != NULL;
     task->term_end = GR_ERR_NOT_COORDINATOR;
     if (term != NULL) {
         write.stamp = gr_task_is_confirmed(task) ? gr_term_stamp_of(node, term) : 0;

@@ -70,6 +70,8 @@ static void note_ordered(struct gr_node *node, struct gr_put *put)
     if (put->call.asker.kind == GR_ASKER_CLIENT)
         gr_node_emit(
             node, &(struct gr_effect){.type = GR_EFFECT_ORDERED, .ticket = put->call.asker.ticket});
+    if (put->write.announces) // execute-11
+        put->call.asker.later(node, &put->call.asker, 0, 0, false);
     if (put->seeks && put->seek.refused != 0)
         gr_coordinator_note(node, put->partition, put->target);
 }

@@ -6,8 +6,8 @@
 //       all. A write that may have to wait like that reserves its key exclusively.
 //   run-2  A run has no reservation while it waits for a key. If a write must wait, the later ones give their dots back
 //       (put-4), and so do all others of its command. They ask again afterwards. Runs therefore never deadlock.
-//   run-3  At most `window` writes of a pipeline have asked at a time. Each wait halves that number, and each write that is
-//       sent adds one. A busy key thus wastes few dots.
+//   run-3  At most `window` writes of a pipeline have asked at a time. Each write that is sent adds one to that
+//       number. A wait halves it, and afterwards only each whole window adds one. Busy keys thus waste few dots.
 //   run-4  A command that has had to wait ATTEMPTS_MAX times, or that meets a paged or strict key, is rejected with GR_ERR_RESTART.
 //       The host then runs it as a transaction.
 //   run-5  A command asks for no dot before all its writes have arrived. If one was refused, the others are rejected
@@ -18,7 +18,7 @@
 // Owns: node->runs. A run exists while it has a put that has not been sent.
 #include "core/request/coordinate.h"
 
-enum { WINDOW_FIRST = 64, WINDOW_MAX = 128, ATTEMPTS_MAX = 3 };
+enum { WINDOW_FIRST = 16, WINDOW_MAX = 128, ATTEMPTS_MAX = 3 };
 
 struct gr_run {
     struct gr_call call;
@@ -27,6 +27,8 @@ struct gr_run {
     struct gr_put *blocked;      // run-2, or NULL
     struct gr_list_node *queued; // No earlier put is QUEUED. NULL: none is.
     uint32_t asked, window;      // run-3, in a pipeline: the puts before `queued`, and their limit
+    uint32_t credit;             // run-3: the puts that must be sent before the window grows
+    bool has_waited;
     uint32_t size, missing;      // of its command; the writes that have not arrived
     uint32_t holding;            // puts
     uint8_t attempts;
@@ -97,7 +99,12 @@ void gr_run_leave(struct gr_node *node, struct gr_put *put)
     gr_list_remove(&run->puts, &put->in_run);
     put->run = NULL;
     run->blocked = run->blocked == put ? NULL : run->blocked;
-    run->window = GR_MIN(run->window + 1, (uint32_t)WINDOW_MAX);
+    if (run->credit > 0) {
+        run->credit--;
+    } else {
+        run->window = GR_MIN(run->window + 1, (uint32_t)WINDOW_MAX);
+        run->credit = run->has_waited ? run->window : 0;
+    }
     wake(node, run);
 }
 
@@ -134,7 +141,8 @@ static void give_way(struct gr_node *node, struct gr_run *run)
         reject_all(node, run, GR_ERR_RESTART);
         return;
     }
-    run->window = GR_MAX(run->window / 2, 1U);
+    run->window = run->credit = GR_MAX(run->window / 2, 1U);
+    run->has_waited = true;
     struct gr_list_node *first = is_command(run)     ? run->puts.first
                                  : blocked->is_paged ? &blocked->in_run
                                                      : blocked->in_run.after;

@@ -245,6 +245,12 @@ static void write_mode(struct gr_field_out *out, const struct gr_command *comman
         gr_field_write_context(out, &command->request.context);
 }
 
+// Protocol 8 has neither mode.
+static bool may_announce(const struct gr_command *command)
+{
+    return command->mode == GR_MODE_ORDERED || command->mode == GR_MODE_AGREED;
+}
+
 GR_FRAME_WRITE(command)
 {
     const struct gr_command *command = m->command;
@@ -292,6 +298,8 @@ GR_FRAME_WRITE(command)
         return;
     }
     write_span(w, request->timeout);
+    if (may_announce(command))
+        gr_write_u8(w, request->announces);
     write_run(out, request);
     write_replica(out, command->replica);
 }
@@ -383,6 +391,7 @@ GR_FRAME_READ(command)
     }
     request->sent = time;
     request->timeout = read_span(in);
+    request->announces = may_announce(command) && gr_field_read_u8(in, 1);
     read_run(in, request);
     command->replica = read_replica(in);
 }
