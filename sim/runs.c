@@ -39,7 +39,8 @@ bool sim_run_admits(const struct sim_tx_op *op, int index)
 
 struct gr_run_tag sim_run_tag(const struct sim *sim, const struct sim_tx_op *op, int index)
 {
-    if (op->run == SIM_RUN_NONE || is_read(&op->step[index]) || sim_run_is_command(&op->step[index]))
+    if (op->run == SIM_RUN_NONE || is_read(&op->step[index]) ||
+        sim_run_is_command(&op->step[index]))
         return (struct gr_run_tag){};
     bool is_command = op->run == SIM_RUN_COMMAND;
     return (struct gr_run_tag){.number = (uint64_t)((op - sim->transactions.op) * SIM_TX_STEPS_MAX +

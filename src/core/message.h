@@ -53,8 +53,8 @@ struct gr_write {
     bool plain;              // replaces whatever is there, and `context`
     bool is_repeat;          // The statistics have already counted the write (held.c).
     struct gr_run_tag run;   // as in struct gr_request
-    bool exact; // GR_OP_PUT
-    bool announces; // of a draft: as in struct gr_request
+    bool exact;              // GR_OP_PUT
+    bool announces;          // of a draft: as in struct gr_request
     struct gr_record shares; // of a plain write: what R replicas show
     // Not empty: the whole write, with provisional dots (data/draft.h). Of the other fields only
     // `id`, `ownerless` and the quorums are used.

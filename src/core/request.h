@@ -186,7 +186,7 @@ struct gr_request {
     bool is_dumped;        // GET: it is for a backup (strict_request-5)
     bool must_agree : 1;   // inside the core only: whatever the settings say later (classes-1)
     bool is_unordered : 1; // GET, inside the core only: its own transaction may have the lock
-    bool announces : 1; // UPDATE outside a transaction: GR_EFFECT_ORDERED is wanted (execute-11)
+    bool announces : 1;    // UPDATE outside a transaction: GR_EFFECT_ORDERED is wanted (execute-11)
     bool holds : 1, releases : 1; // MOVES: begins or ends a hold (moves-5)
     uint8_t freshness;            // GET outside a transaction: enum gr_freshness
 

@@ -163,7 +163,8 @@ static inline const struct gr_command *some_command(
         request->sent = some_flag(random) ? some_u64(random) : 0;
         add_run(random, arena, request);
         request->announces =
-            (command->mode == GR_MODE_ORDERED || command->mode == GR_MODE_AGREED) && some_flag(random);
+            (command->mode == GR_MODE_ORDERED || command->mode == GR_MODE_AGREED) &&
+            some_flag(random);
         return command;
     }
     command->time_us = some_flag(random) ? (int64_t)some_u64(random) : 0;
@@ -325,11 +326,11 @@ static inline bool same_command(const struct gr_command *a, const struct gr_comm
     return a->kind == b->kind && same_request(&a->request, &b->request) &&
            a->transaction == b->transaction && a->age == b->age && a->has_lock == b->has_lock &&
            a->has_others == b->has_others && a->anyhow == b->anyhow &&
-           a->ignores_string == b->ignores_string && a->only_reads == b->only_reads && a->request.announces == b->request.announces &&
-           a->counted == b->counted && a->keeps_lock == b->keeps_lock &&
-           a->confirms == b->confirms && a->degraded == b->degraded &&
-           a->accepts_full == b->accepts_full && a->fails_over == b->fails_over &&
-           a->insists == b->insists && a->time_us == b->time_us &&
+           a->ignores_string == b->ignores_string && a->only_reads == b->only_reads &&
+           a->request.announces == b->request.announces && a->counted == b->counted &&
+           a->keeps_lock == b->keeps_lock && a->confirms == b->confirms &&
+           a->degraded == b->degraded && a->accepts_full == b->accepts_full &&
+           a->fails_over == b->fails_over && a->insists == b->insists && a->time_us == b->time_us &&
            a->request.sent == b->request.sent && same_record(&a->draft, &b->draft) &&
            a->local == b->local && a->counts == b->counts && a->refusal == b->refusal &&
            a->mode == b->mode && a->request.transaction.time.ms == b->request.transaction.time.ms &&

@@ -347,6 +347,31 @@ static void spares_a_revived_key(void)
     trio_everywhere("ZRANGE z 0 -1", "[late next]");
 }
 
+static int commits;
+
+static bool mute_at_second_commit(int from, int to, const struct gr_message *message, size_t bytes)
+{
+    (void)from, (void)bytes;
+    if (message->type == GR_MSG_COMMAND && message->command->kind == GR_COMMAND_COMMIT &&
+        ++commits == 2)
+        trio_mute(to, true);
+    return false;
+}
+
+// exceptions-6.
+static void repeats_a_command_after_a_purge(void)
+{
+    use_tiny_sizes(BATCH);
+    add_members();
+    increment_at_c(MEMBERS);
+    trio_expect(A, "PEXPIRE z 10", "1");
+    trio_pass(20);
+    commits = 0;
+    trio_watch(mute_at_second_commit);
+    trio_expect(B, "INCR z", "1");
+    trio_check(commits >= 2, "the coordinator has failed between two removals");
+}
+
 // change-6. The put has an empty context, so it covers no member and no share.
 static void puts_beside_an_expired_key(void)
 {
@@ -646,6 +671,8 @@ int main(void)
         {"several writes keep the locks", keeps_its_locks_beyond_one_write, 1, {0}},
         {"a repair during a block restarts the block", notices_a_repair, 1, {0}},
         {"a scan of an expired key keeps a member that revives it", spares_a_revived_key, 1, {0}},
+        {"a command is repeated after it has removed expired members",
+            repeats_a_command_after_a_purge, 1, {0}},
         {"a put replaces an expired key", puts_beside_an_expired_key, 1, {0}},
         {"a command of another type leaves the count exact", counts_after_a_wrong_type, 2, {0}},
         {"the size limit applies to the result of a block", limits_the_result, 2, {0}},

@@ -1,4 +1,5 @@
 // Tests that plain reads and writes take effect at their coordinator, in the order of their pipeline, on three nodes.
+#include <stdio.h>
 #include <string.h>
 
 #include "test/unit/large_keys.h"
@@ -85,6 +86,30 @@ static void reservation_ends_without_its_write(void)
     (void)trio_ask(B, "%s", "");
 }
 
+// dots-3. B does not get its dots, so A must forget some of them.
+static void outstanding_dots_are_limited(void)
+{
+    enum { KEYS = 900, COMMANDS = 5 };
+    static char command[KEYS * 16];
+    trio_expect(A, "DEL a b c d e f g h", "0");
+    trio_drop(GR_MSG_DRAWN, true);
+    for (int round = 0; round < COMMANDS; round++) {
+        int size = snprintf(command, sizeof command, "MSET");
+        for (int i = 0; i < KEYS; i++)
+            size +=
+                snprintf(command + size, sizeof command - (size_t)size, " k%d 1", round * KEYS + i);
+        trio_begin(B, command);
+        expect_replies(B, 1, "OK");
+        trio_pass(1000); // B trusts A again.
+    }
+    uint32_t missing = gr_node_stats(trio_node(A)).given;
+    trio_check(missing > 3 * KEYS && missing <= 4096, "A remembers no more dots than its limit");
+    trio_drop(GR_MSG_DRAWN, false);
+    trio_expect(C, "SET k0 2", "OK");
+    trio_mend();
+    trio_everywhere("GET k0", "2");
+}
+
 // gate-3.
 static void read_waits_for_a_commit(void)
 {
@@ -115,7 +140,8 @@ static void command_is_settled_before_its_sync(void)
         int64_t began_ms = trio_ms();
         trio_begin(client, "SADD s x\nSET a 1\nINCR n\nSET b 1\nHSET h f v\nSET c 1");
         expect_replies(client, 6, client == A ? "1 OK 1 OK 1 OK" : "0 OK 2 OK 0 OK");
-        trio_check(trio_ms() - began_ms < 2 * (int64_t)TRIO_DELAY_MS, "the writes share their syncs");
+        trio_check(
+            trio_ms() - began_ms < 2 * (int64_t)TRIO_DELAY_MS, "the writes share their syncs");
     }
 }
 
@@ -178,12 +204,80 @@ static void refused_mset_writes_nothing(void)
     trio_everywhere("MGET a b", "[nil nil]");
 }
 
+// run-5.
+static void refused_mset_names_its_cause_once(void)
+{
+    trio_hold_lock("a", true);
+    struct gr_bytes word[] = {gr_bytes_text("MSET"), gr_bytes_text("a"), gr_bytes_text("1"),
+        gr_bytes_text("b"), gr_bytes_text("1")};
+    struct gr_bytes reply = trio_ask_raw(B, word, GR_COUNT(word));
+    char text[512];
+    snprintf(text, sizeof text, "%.*s", (int)reply.size, (const char *)reply.data);
+    const char *count = strstr(text, "0 of 2 keys were processed");
+    trio_check(count != nullptr && strstr(count + 1, "0 of 2") == nullptr, text);
+    trio_hold_lock("a", false);
+}
+
+// redis_order-6. The first dot is late, so only the writes of its run can have asked for theirs.
+static void run_is_limited_in_size(void)
+{
+    enum { BYTES = 400 << 10 };
+    static char value[BYTES + 1], pipeline[4 * BYTES];
+    memset(value, 'v', BYTES);
+    for (int key = 'a', size = 0; key <= 'c'; key++)
+        size += snprintf(pipeline + size, sizeof pipeline - (size_t)size,
+            "*3\r\n$3\r\nSET\r\n$1\r\n%c\r\n$%d\r\n%s\r\n", key, BYTES, value);
+    trio_expect(A, "DEL c", "0");
+    delay(GR_MSG_DRAW, "a", nullptr);
+    uint64_t before = trio_sent(GR_MSG_DRAW);
+    trio_begin(B, pipeline);
+    trio_pass(5);
+    trio_check(trio_sent(GR_MSG_DRAW) - before == 2, "the third write begins a new run");
+    expect_replies(B, 3, "OK OK OK");
+}
+
+// run-3. A delays its answers.
+static void window_grows_slowly_after_a_wait(void)
+{
+    enum { WRITES = 200 };
+    static char pipeline[WRITES * 16];
+    for (int i = 0, size = 0; i < WRITES; i++)
+        size += snprintf(pipeline + size, sizeof pipeline - (size_t)size, "\nSET k%d 1", i);
+    trio_expect(A, "DEL k0 k1 k2 k3 k4 k5 k6 k7 k8 k9", "0");
+    trio_hold_lock("k0", true);
+    trio_begin(B, pipeline + 1);
+    trio_pass(5);
+    trio_delay(B, true);
+    trio_hold_lock("k0", false);
+    uint64_t before = trio_sent(GR_MSG_DRAW);
+    trio_pass(4 * (int64_t)TRIO_DELAY_MS + 10);
+    uint64_t asked = trio_sent(GR_MSG_DRAW) - before;
+    trio_check(asked >= 32 && asked < 48, "four windows of about eight writes have asked");
+    trio_delay(B, false);
+    trio_check(strstr(trio_replies(B, WRITES), "-") == nullptr, "all writes succeed");
+}
+
+// redis_combine-4.
+static void nothing_is_grouped_during_an_upgrade(void)
+{
+    for (int upgrades = 0; upgrades < 2; upgrades++) {
+        for (int node = A; node < TRIO && upgrades; node++)
+            trio_config(node)->spoken = GR_SPOKEN_ORDER - 1;
+        restart_all();
+        trio_begin(B, "INCR a\nINCR b\nINCR c\nINCR d\nPING");
+        expect_replies(B, 5, upgrades ? "2 2 2 2 PONG" : "1 1 1 1 PONG");
+        trio_check(
+            gr_node_stats(trio_node(B)).commits == (upgrades ? 0 : 4), "only a group commits");
+    }
+}
+
 static void nodes_stop_while_requests_wait(void)
 {
     trio_drop(GR_MSG_DELTA, true);
     trio_hold_lock("b", true);
     trio_begin(B, "SET a 1\nSET b 1");
     trio_begin(C, "GET b");
+    trio_begin(B2, "MSET b 2 c 2");
     trio_pass(5);
     trio_restart(B);
     trio_restart(A);
@@ -194,14 +288,13 @@ static void nodes_stop_while_requests_wait(void)
 // get_order-3.
 static void expiry_is_a_change(void)
 {
-    delay(GR_MSG_READ, "b", nullptr);
     trio_config(B)->read_batch_max = 0;
-    trio_restart(B);
+    restart_all();
+    delay(GR_MSG_READ, "b", nullptr);
     trio_drop(GR_MSG_MATCH, true); // The expired keys are not removed.
-    int64_t at_ms = trio_ms() + TRIO_DELAY_MS / 2;
-    trio_check(strcmp(trio_ask(C, "SET a 1 PXAT %lld", (long long)at_ms), "OK") == 0, "a is set");
-    trio_check(strcmp(trio_ask(C, "SET b 1 PXAT %lld", (long long)at_ms), "OK") == 0, "b is set");
-    trio_pass(1);
+    trio_expect(C, "SET a 1 PX 50", "OK");
+    trio_expect(C, "SET b 1 PX 50", "OK");
+    trio_pass(10);
     trio_expect(B, "MGET a b", "[nil nil]");
 }
 
@@ -256,6 +349,29 @@ static void reader_of_busy_keys_finishes(void)
     const char *reply = trio_ask(B, "%s", "");
     trio_check(reply[0] == '[' && reply[1] == reply[3], reply);
     trio_check(i < 100, "the read has locked its keys");
+}
+
+// redis_order-7. A key changes all the time, so each read ends as a transaction.
+static void locked_reads_leave_writers_a_pause(void)
+{
+    trio_expect(C, "MSET a 0 b 0", "OK");
+    trio_slow(B, (struct trio_slowness){.distance_ms = 10});
+    trio_begin(B, "MGET a b\nMGET a b");
+    int64_t locked_ms[2] = {}, free_ms = 0;
+    for (int ms = 0, reads = 0, was_locked = 0; ms < 5000 && locked_ms[1] == 0; ms++) {
+        int is_locked = gr_node_stats(trio_node(A)).locks > 0;
+        reads += was_locked && !is_locked;
+        was_locked = is_locked;
+        *(is_locked ? &locked_ms[reads] : &free_ms) += is_locked || reads > 0;
+        trio_slow(B, (struct trio_slowness){.distance_ms = is_locked && reads == 0 ? 100 : 10});
+        if (!is_locked)
+            (void)trio_ask(C, "SET a %d", ms);
+        trio_pass(1);
+    }
+
+    trio_check(
+        locked_ms[1] > 0 && free_ms >= locked_ms[0] / 2, "the writers get half of that time");
+    (void)trio_replies(B, 2);
 }
 
 // gate-3.
@@ -349,6 +465,7 @@ int main(void)
         {"a SET follows the term", set_follows_the_term, 2, {GR_CANARY_TERM_UNFOLLOWED}},
         {"a dot reserves its key", dot_reserves_its_key, 2, {GR_CANARY_DOT_UNRESERVED}},
         {"a reservation ends without its write", reservation_ends_without_its_write, 2, {}},
+        {"outstanding dots are limited", outstanding_dots_are_limited, 2, {}},
         {"a read waits for a commit", read_waits_for_a_commit, 2, {GR_CANARY_READ_UNLOCKED}},
         {"a command is settled before its sync", command_is_settled_before_its_sync, 2, {}},
         {"a write waits for an earlier command", write_waits_for_an_earlier_command, 2, {}},
@@ -358,6 +475,11 @@ int main(void)
         {"a waiting run reserves nothing", waiting_run_reserves_nothing, 2, {}},
         {"a run waits for its first busy key", run_waits_for_its_first_busy_key, 2, {}},
         {"a refused MSET writes nothing", refused_mset_writes_nothing, 2, {}},
+        {"a refused MSET names its cause once", refused_mset_names_its_cause_once, 2, {}},
+        {"a run is limited in size", run_is_limited_in_size, 2, {}},
+        {"the window of a run grows slowly after a wait", window_grows_slowly_after_a_wait, 2, {}},
+        {"nothing is grouped during an upgrade", nothing_is_grouped_during_an_upgrade, 2, {}},
+        {"locked reads leave the writers a pause", locked_reads_leave_writers_a_pause, 2, {}},
         {"nodes stop while requests wait", nodes_stop_while_requests_wait, 2, {}},
         {"an expiry is a change", expiry_is_a_change, 2, {}},
         {"runs replace paged keys", runs_replace_paged_keys, 2, {}},

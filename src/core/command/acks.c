@@ -76,6 +76,8 @@ void gr_command_acked(
         gr_commit_acked(node, transaction, ticket, acks, durable);
     else
         gr_node_emit(
-            node, &(struct gr_effect){
-                      .type = acks == 0 ? GR_EFFECT_ORDERED : GR_EFFECT_ACKED, .ticket = ticket, .acks = acks, .durable = durable});
+            node, &(struct gr_effect){.type = acks == 0 ? GR_EFFECT_ORDERED : GR_EFFECT_ACKED,
+                      .ticket = ticket,
+                      .acks = acks,
+                      .durable = durable});
 }

@@ -93,8 +93,11 @@ static void on_committed(struct gr_node *node, const struct gr_asker *asker,
         key->locked = true; // it may be, so it is released at the end
     if (key->write == 0) {
         tx->lost |= result->err != GR_OK;
+    } else if (key->only_purges && result->err != GR_OK) { // exceptions-6
+        key->outcome = GR_REJECTED;
+        tx->error = (struct gr_result){.outcome = GR_REJECTED, .err = GR_ERR_RESTART};
     } else {
-        tx->wrote |= result->outcome != GR_REJECTED;
+        tx->wrote |= result->outcome != GR_REJECTED && !key->only_purges;
         key->outcome = result->outcome;
         tx->primaries = GR_MIN(tx->primaries, result->primaries);
         gr_commit_acked(node, tx->call.id, key->write, result->acks, result->durable);

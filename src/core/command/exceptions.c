@@ -12,6 +12,8 @@
 //       commit for each read. The step itself then removes the TTL (change-6).
 //   exceptions-5  From the first such commit on, the step behaves as if it had found the key, even if it loses the
 //       lock and begins again. Its failure is then INDETERMINATE.
+//   exceptions-6  No client sees the removal of expired elements, so it does not count as a write of the transaction. If it
+//       fails, the transaction can restart.
 //
 //   COLLECTS -> done
 //      '-too many-> (VERIFIES ->) REMOVES -> done
@@ -170,7 +172,9 @@ static void remove_all(struct gr_node *node, struct gr_transaction *tx, struct g
             .type = GR_EFFECT_SAW, .ticket = request->ticket, .result = &saw, .command = &command});
     gr_transaction_drop_copy(node, tx, key);
     gr_working_load(&key->copy, arena, &GR_RECORD_NOTHING, &GR_SCOPE_ALL, false);
+    bool only_purges = saw.value.due && (!key->in_dirty.in || key->only_purges);
     gr_transaction_change(node, tx, key, request, &removal, false);
+    key->only_purges = only_purges; // exceptions-6
     tx->wanted = GR_MAX(tx->wanted, GR_ROUND_KEEP);
     if (key->exceptions->is_due || key->has_removed)
         return;

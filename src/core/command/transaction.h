@@ -82,6 +82,7 @@ struct gr_used_key {
     bool has_digest;
     bool has_changed;         // another writer has changed them since
     bool has_removed;         // exceptions-5
+    bool only_purges;         // exceptions-6: its latest draft does
     uint8_t scans;            // that its first step has begun
     size_t accounted;         // bytes that node->memory counts for it
     size_t weight;            // its part of the transaction's

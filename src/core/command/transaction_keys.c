@@ -117,6 +117,7 @@ void gr_transaction_change(struct gr_node *node, struct gr_transaction *tx, stru
 {
     key->id = request->id;
     key->last = request->last;
+    key->only_purges = false;
     key->counts |= request->verb == GR_VERB_ADD;
     gr_moves_note(node, tx, key, request);
     gr_working_apply(&key->copy, &node->scratch, delta, opens);

@@ -154,7 +154,9 @@ struct gr_value gr_value_of(
     const struct gr_sibling *end =
         all.last == GR_TYPE_STRING ? end_of_string(arena, record) : end_of(record);
     if (end != NULL && gr_sibling_due(end, now))
-        return (struct gr_value){.type = GR_TYPE_NONE, .due = true};
+        return (struct gr_value){.type = GR_TYPE_NONE,
+            .due = true,
+            .due_ms = (uint32_t)GR_MIN(now.ms - end->expires.ms, (int64_t)UINT32_MAX)};
     return (struct gr_value){.type = all.last,
         .mixed = is_mixed(&all),
         .count = all.count[all.last],

@@ -11,6 +11,7 @@ struct gr_value {
     bool mixed;             // it was written as another type too, which is hidden
     bool is_default_ttl;    // as in struct gr_sibling
     uint32_t count;         // of elements
+    uint32_t due_ms;        // for how long it has been due, at most UINT32_MAX
     struct gr_wall expires; // 0 = never
 };
 

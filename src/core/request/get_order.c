@@ -123,9 +123,7 @@ struct gr_instant gr_get_order_end(struct gr_node *node, const struct gr_get *ge
 void gr_get_order_describe(
     const struct gr_node *node, struct gr_instant changed_at, struct gr_result *result)
 {
-    enum { RECENT_MS = 3600 * 1000 };
-    int64_t expired_ms = result->now.ms - result->value.expires.ms;
-    if (changed_at.ns != 0 && result->value.due && expired_ms < RECENT_MS)
-        changed_at.ns = GR_MAX(changed_at.ns, node->now.ns - gr_span_ms(expired_ms).ns);
+    if (changed_at.ns != 0 && result->value.due)
+        changed_at.ns = GR_MAX(changed_at.ns, node->now.ns - gr_span_ms(result->value.due_ms).ns);
     result->changed_at = changed_at;
 }

@@ -29,8 +29,8 @@ struct gr_run {
     uint32_t asked, window;      // run-3, in a pipeline: the puts before `queued`, and their limit
     uint32_t credit;             // run-3: the puts that must be sent before the window grows
     bool has_waited;
-    uint32_t size, missing;      // of its command; the writes that have not arrived
-    uint32_t holding;            // puts
+    uint32_t size, missing; // of its command; the writes that have not arrived
+    uint32_t holding;       // puts
     uint8_t attempts;
     enum gr_err refusal; // run-5
     bool must_retract;   // `blocked` is new
