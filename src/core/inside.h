@@ -36,29 +36,30 @@ enum gr_cached { GR_CACHED_SOME, GR_CACHED_FILLING, GR_CACHED_ALL };
 // This node's work as a coordinator in one partition. `term_locks` and what follows serve terms, and
 // the rest serves claims (command/claim.c).
 struct gr_coordination {
+    // Every request uses the fields of this paragraph.
+    struct gr_instant marked_until; // coordinator-6
+    struct gr_instant leads_until, declined_until;
+    uint16_t leader;   // coordinator-2, until the former time
+    uint16_t decliner; // claim-8, until the latter. It has declined a claim, and may be this node.
+    bool has_promised_self; // coordinator-3
+
     struct gr_list tasks;
     uint32_t locks;
     struct gr_instant ended; // its latest task; 0: there was none
     bool is_claimed;         // its commands need no claim of their own
     bool is_partial;         // a rival was unreachable when it became so
     bool has_claimant;
-    uint16_t claimant; // the latest peer that has sent a claim
-    uint16_t decliner; // claim-8. It has declined a claim, and may be this node.
-    struct gr_instant declined_until;
+    uint16_t claimant;   // the latest peer that has sent a claim
     uint32_t term_locks; // of `locks`
-    uint16_t leader;     // coordinator-2,
-    struct gr_instant leads_until;
     // When an election last found no majority, and node->missed.marks at that time.
     struct gr_instant failed;
     uint32_t failed_marks;
-    bool has_promised_self;         // coordinator-3
-    bool wants_bid, is_preferred;   // likewise, until node->bid_timer fires
-    struct gr_instant bids_at;      // No bid begins earlier.
-    struct gr_instant marked_until; // coordinator-6
+    bool wants_bid, is_preferred; // coordinator-3, until node->bid_timer fires
+    struct gr_instant bids_at;    // No bid begins earlier.
 };
 
 struct gr_partition {
-    // Every read uses these, so they share a cache line.
+    // Every read uses these, so they are prefetched together.
     struct gr_sum *leaf;      // its tree; NULL until it was passed over once in this run
     struct gr_damage *damage; // what is stored was not what was written: damage.c. NULL: it is
     enum gr_cached cached;
@@ -69,6 +70,8 @@ struct gr_partition {
     bool doubtful;         // so it was here once, or where its records came from: absence-1
     bool has_lost_records; // damage-8, until the end of the step
     bool unswept;          // some row may be below one
+    struct gr_instant caught_up; // like `complete`, with only the reachable peers (missed-2)
+    struct gr_coordination coordination;
 
     struct gr_clock clock;
     struct gr_clock staged;      // staged_copy-1
@@ -103,13 +106,11 @@ struct gr_partition {
     struct gr_clock tray;           // dots of the hints that were kept since there last was none
     bool strippable;                // it has, or what is awaited is not known
     struct gr_instant complete;     // repair/lag.c; 0: unknown
-    struct gr_instant caught_up;    // likewise, with only the reachable peers (missed-2)
     uint32_t dumped_leaf;           // dump_page-2: it counts as verified
     struct gr_instant dumped_until; // until then
     const struct gr_clock *source;  // staged_copy-3: the exchange's copy of the source's clock,
     gr_cursor source_end;           // for the keys below this cursor
     gr_term_stamp stamp;            // of this node's voter row
-    struct gr_coordination coordination;
 };
 
 enum gr_timer_kind {

@@ -21,6 +21,7 @@ void gr_node_expect(const struct gr_node *node, const struct gr_key *key, bool a
         __builtin_prefetch(&p->leaf[gr_merkle_leaf(node->ring, partition, cursor)], 1);
     }
     __builtin_prefetch(again ? (const void *)p->clock.row : p);
+    __builtin_prefetch(&p->coordination.has_promised_self);
     for (size_t at = 64; again && at < sizeof *p; at += 64) // a write uses most of it
         __builtin_prefetch((const uint8_t *)p + at);
 }

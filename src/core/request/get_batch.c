@@ -95,8 +95,6 @@ static void take_fingerprints(struct gr_node *node, struct batch *batch)
             start_get(node, batch, i, false);
             continue;
         }
-        if (!batch->read[i].asks_coordinator)
-            gr_changes_expect(node, &batch->key[i]);
         batch->read[kept] = batch->read[i];
         batch->key[kept] = batch->key[i];
         batch->fingerprint[kept++] = fingerprint;
