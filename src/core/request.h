@@ -126,6 +126,7 @@ struct gr_transaction_tag {
     bool is_strict;      // no read may be degraded: set after a restart that says `degraded`
     bool is_alone;       // it shares no lock and no commit: set after a restart that says `alone`
     bool only_reads;     // none of its requests writes, so its locks let reads pass
+    bool is_plain_read;  // it repeats one (commit_parts-6)
     bool is_agreed;      // the commit is agreed by a majority, whatever the cluster's settings
     uint8_t unit;        // to which the request belongs, from 0
     const struct gr_declaration *declared; // or NULL; only the first request's counts

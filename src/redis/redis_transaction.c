@@ -83,7 +83,8 @@ void gr_redis_transaction_begin(
                            .data;
     cmd->sample.spec = NULL;
     tx->tag.only_reads = tx->block ? !session->batch.may_write : !may_write(cmd->spec);
-    if (cmd->is_atomic && !cmd->writes)
+    tx->tag.is_plain_read = cmd->is_atomic && !cmd->writes;
+    if (tx->tag.is_plain_read)
         gr_redis_order_begin_locked_read(session);
     tx->first = commands->first;
     tx->left = commands->count;

@@ -354,24 +354,41 @@ static void reader_of_busy_keys_finishes(void)
 // redis_order-7. A key changes all the time, so each read ends as a transaction.
 static void locked_reads_leave_writers_a_pause(void)
 {
+    delay(GR_MSG_COMMAND, "a", nullptr);
     trio_expect(C, "MSET a 0 b 0", "OK");
     trio_slow(B, (struct trio_slowness){.distance_ms = 10});
-    trio_begin(B, "MGET a b\nMGET a b");
+    trio_begin(B, "MGET a b");
     int64_t locked_ms[2] = {}, free_ms = 0;
-    for (int ms = 0, reads = 0, was_locked = 0; ms < 5000 && locked_ms[1] == 0; ms++) {
+    int ms = 0;
+    for (int reads = 0, was_locked = 0; ms < 5000 && locked_ms[1] == 0; ms++) {
         int is_locked = gr_node_stats(trio_node(A)).locks > 0;
-        reads += was_locked && !is_locked;
+        if (was_locked && !is_locked && reads++ == 0)
+            trio_begin(B, "MGET a b");
         was_locked = is_locked;
         *(is_locked ? &locked_ms[reads] : &free_ms) += is_locked || reads > 0;
-        trio_slow(B, (struct trio_slowness){.distance_ms = is_locked && reads == 0 ? 100 : 10});
-        if (!is_locked)
-            (void)trio_ask(C, "SET a %d", ms);
+
+        trio_begin(C, "SET a 1");
         trio_pass(1);
     }
 
     trio_check(
         locked_ms[1] > 0 && free_ms >= locked_ms[0] / 2, "the writers get half of that time");
     (void)trio_replies(B, 2);
+    (void)trio_replies(C, ms);
+}
+
+// commit_parts-6. The keys are in one partition.
+static void locked_read_confirms_with_one_key(void)
+{
+    trio_expect(C, "MSET {k}a 0 {k}b 0 {k}c 0", "OK");
+    trio_slow(B, (struct trio_slowness){.distance_ms = 10});
+    trio_begin(B, "MGET {k}a {k}b {k}c");
+    uint64_t before = trio_sent(GR_MSG_COMMAND);
+    for (int ms = 0; ms < 1000 && gr_node_stats(trio_node(A)).locks == 0; ms++)
+        (void)trio_ask(C, "SET {k}a 1");
+    trio_expect(B, "", "[1 0 0]");
+    trio_check(trio_sent(GR_MSG_COMMAND) - before <= 4, "three locks need at most one commit");
+    trio_pass(20);
 }
 
 // gate-3.
@@ -480,6 +497,7 @@ int main(void)
         {"the window of a run grows slowly after a wait", window_grows_slowly_after_a_wait, 2, {}},
         {"nothing is grouped during an upgrade", nothing_is_grouped_during_an_upgrade, 2, {}},
         {"locked reads leave the writers a pause", locked_reads_leave_writers_a_pause, 2, {}},
+        {"a locked read confirms with one key", locked_read_confirms_with_one_key, 2, {}},
         {"nodes stop while requests wait", nodes_stop_while_requests_wait, 2, {}},
         {"an expiry is a change", expiry_is_a_change, 2, {}},
         {"runs replace paged keys", runs_replace_paged_keys, 2, {}},

@@ -232,7 +232,7 @@ static struct gr_used_key *next_key(const struct gr_node *node, struct gr_transa
     }
     while (tx->round == GR_ROUND_RELEASE && !failed && tx->next_key < tx->key_count) { // commit-4
         struct gr_used_key *key = tx->key[tx->next_key++];
-        if (key->locked && !key->guards_scans)
+        if (key->locked && !key->guards_scans && !(tx->tag.is_plain_read && key->term != 0))
             return key;
     }
     return NULL;

@@ -13,6 +13,8 @@
 //       round if its grants were confirmed.
 //   commit_parts-5  Only the coordinator expires a strict key (execute-8), so a transaction sees it as it was at the
 //       grant. A group restarts instead, because some of its units may have begun after the expiry.
+//   commit_parts-6  A plain read need not follow the writes that it has seen (commit-4). One key confirms each of its
+//       partitions, and one message releases all its locks at a coordinator. Their writers thus wait less.
 //
 // Owns: nothing.
 #include "core/command/transaction.h"
@@ -159,10 +161,10 @@ enum gr_err gr_parts_plan(struct gr_node *node, struct gr_transaction *tx)
         bool spans = locked->keys < tx->key_count;
         locked->first->confirms = // commit_parts-4
             !fits || (locked->has_changes ? spans && checks_first : spans || tx->is_unconfirmed);
-        locked->first->only_confirms = locked->has_changes;
+        locked->first->only_confirms = locked->has_changes || tx->tag.is_plain_read;
     }
     link_changes(node, tx, &plan);
-    for (uint32_t i = 0; i < tx->key_count; i++) {
+    for (uint32_t i = 0; i < tx->key_count && !tx->tag.is_plain_read; i++) {
         struct gr_used_key *key = tx->key[i];
         struct locked_partition *locked =
             has_term(key) && !key->in_dirty.in ? find(node, &plan, key) : NULL;

@@ -508,8 +508,8 @@ static void go_on(struct gr_node *node, struct gr_transaction *tx)
         if (round != GR_ROUND_NONE && !gr_commit_go_on(node, tx))
             return;
         bool failed = tx->failure.err != GR_OK;
-        if (round == GR_ROUND_RELEASE && !failed && tx->has_scanned)
-            gr_transaction_unlock_all(node, tx); // transaction-11
+        if (round == GR_ROUND_RELEASE && !failed && (tx->has_scanned || tx->tag.is_plain_read))
+            gr_transaction_unlock_all(node, tx); // transaction-11, commit_parts-6
         if (round == GR_ROUND_RELEASE && !failed)
             gr_transaction_forget_keys(node, tx);
         if (gr_doubted_holds(node, tx))
