@@ -91,7 +91,8 @@ class Cases:
             self.failed += 1
         print(f"{'ok' if good else 'not ok'} - {what}", flush=True)
         if not good and detail:
-            for line in str(detail).splitlines()[:40]:
+            lines = str(detail).splitlines()
+            for line in lines[:35] + lines[35:][-5:]:  # A traceback ends with its cause.
                 print(f"    {line}", flush=True)
         return bool(good)
 
