@@ -91,6 +91,8 @@ void gr_redis_transaction_begin(
     gr_redis_declare(session, cmd);
     gr_writer_init(&tx->reply, session->output.size_max);
     begin_part(session);
+    if (session->rests) // redis_order-7. The attempt takes its time after the pause.
+        tx->state = GR_REDIS_RESTARTING;
 }
 
 void gr_redis_transaction_of_one(struct gr_redis *session, struct gr_redis_command *cmd)

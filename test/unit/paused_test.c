@@ -79,6 +79,15 @@ static void replaces_first_put(void)
     trio_check(atoi(trio_ask(C, "TTL k")) == 30, "the TTL is whole");
 }
 
+// put_dot-2. The SET has read the shares of the counter.
+static void replaces_counter_without_coordinator(void)
+{
+    trio_expect(C, "INCR k", "1");
+    trio_drop(GR_MSG_DRAW, true);
+    expect_after_pause(B, "SET k 7 EX 3", "OK");
+    trio_everywhere("GET k", "7");
+}
+
 static void waits_to_write(void)
 {
     trio_pause(B, PAUSE_MS);
@@ -138,6 +147,7 @@ int main(void)
         {"a default TTL is kept", keeps_default_ttls, 2, {0}},
         {"an absolute time is unchanged", keeps_absolute_times, 2, {0}},
         {"a repeated put replaces its first version", replaces_first_put, 2, {0}},
+        {"so does a SET that has read a counter", replaces_counter_without_coordinator, 2, {0}},
         {"a SET waits for the end of a doubt", waits_to_write, 2, {0}},
         {"a lock with an outdated TTL is not acknowledged", admits_a_short_lock, 2, {0}},
         {"an expired strict key is not shown", judges_a_ttl_again, 2, {0}},

@@ -377,6 +377,29 @@ static void locked_reads_leave_writers_a_pause(void)
     (void)trio_replies(C, ms);
 }
 
+// redis_order-7. The second read pauses for about 75 ms, and `b` expires meanwhile.
+static void paused_read_uses_the_present_time(void)
+{
+    delay(GR_MSG_COMMAND, "a", nullptr);
+    trio_slow(B, (struct trio_slowness){.distance_ms = 10});
+    trio_begin(B, "MGET a b");
+    int writes = 0;
+    for (int is_locked = 1; is_locked >= 0; is_locked--)
+        for (; (gr_node_stats(trio_node(A)).locks > 0) != is_locked; writes++) {
+            trio_begin(C, "SET a 1");
+            trio_pass(1);
+        }
+    expect_replies(B, 1, "[1 nil]");
+    trio_expect(A, "SET b 1 PX 60", "OK");
+    trio_begin(B, "MGET a b");
+    for (; gr_node_stats(trio_node(A)).locks == 0; writes++) {
+        trio_begin(C, "SET a 1");
+        trio_pass(1);
+    }
+    expect_replies(B, 1, "[1 nil]");
+    (void)trio_replies(C, writes);
+}
+
 // commit_parts-6. The keys are in one partition.
 static void locked_read_confirms_with_one_key(void)
 {
@@ -498,6 +521,7 @@ int main(void)
         {"nothing is grouped during an upgrade", nothing_is_grouped_during_an_upgrade, 2, {}},
         {"locked reads leave the writers a pause", locked_reads_leave_writers_a_pause, 2, {}},
         {"a locked read confirms with one key", locked_read_confirms_with_one_key, 2, {}},
+        {"a read that has paused uses the present time", paused_read_uses_the_present_time, 2, {}},
         {"nodes stop while requests wait", nodes_stop_while_requests_wait, 2, {}},
         {"an expiry is a change", expiry_is_a_change, 2, {}},
         {"runs replace paged keys", runs_replace_paged_keys, 2, {}},

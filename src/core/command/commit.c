@@ -94,8 +94,11 @@ static void on_committed(struct gr_node *node, const struct gr_asker *asker,
     if (key->write == 0) {
         tx->lost |= result->err != GR_OK;
     } else if (key->only_purges && result->err != GR_OK) { // exceptions-6
+        bool persists = gr_err_info(result->err)->class == GR_CLASS_OURS;
         key->outcome = GR_REJECTED;
-        tx->error = (struct gr_result){.outcome = GR_REJECTED, .err = GR_ERR_RESTART};
+        if (tx->error.err == GR_OK)
+            tx->error = (struct gr_result){
+                .outcome = GR_REJECTED, .err = persists ? result->err : GR_ERR_RESTART};
     } else {
         tx->wrote |= result->outcome != GR_REJECTED && !key->only_purges;
         key->outcome = result->outcome;

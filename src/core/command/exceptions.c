@@ -172,9 +172,8 @@ static void remove_all(struct gr_node *node, struct gr_transaction *tx, struct g
             .type = GR_EFFECT_SAW, .ticket = request->ticket, .result = &saw, .command = &command});
     gr_transaction_drop_copy(node, tx, key);
     gr_working_load(&key->copy, arena, &GR_RECORD_NOTHING, &GR_SCOPE_ALL, false);
-    bool only_purges = saw.value.due && (!key->in_dirty.in || key->only_purges);
     gr_transaction_change(node, tx, key, request, &removal, false);
-    key->only_purges = only_purges; // exceptions-6
+    key->only_purges = saw.value.due; // exceptions-6
     tx->wanted = GR_MAX(tx->wanted, GR_ROUND_KEEP);
     if (key->exceptions->is_due || key->has_removed)
         return;

@@ -13,7 +13,8 @@ struct gr_write gr_compose_copy(struct gr_arena *arena, const struct gr_write *w
     struct gr_write copy = *write;
     copy.value = gr_arena_copy(arena, write->value);
     copy.context = gr_context_copy(arena, &write->context);
-    gr_assert(gr_record_empty(&write->shares)); // Only its own read gives it some (put_dot-2).
+    if (!gr_record_empty(&write->shares))
+        copy.shares = gr_record_copy(arena, &write->shares, false);
     if (!gr_record_empty(&write->draft))
         copy.draft = gr_record_copy(arena, &write->draft, false);
     return copy;
