@@ -335,6 +335,9 @@ void gr_replica_on_match(struct gr_node *node, uint16_t peer, const struct gr_me
         return;
     }
     gr_cache_prefetch(node, message->match.key_list, message->match.key_count);
+    for (uint32_t i = 0; i < message->match.key_count; i++)
+        if (message->match.ordered >> i & 1)
+            gr_changes_expect(node, &message->match.key_list[i]);
     uint32_t age_us[GR_MATCH_KEYS_MAX];
     struct gr_message reply = {
         .type = GR_MSG_MATCHED, .id = message->id, .matched.age_list = age_us};

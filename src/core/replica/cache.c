@@ -157,7 +157,6 @@ void gr_cache_prefetch(const struct gr_node *node, const struct gr_key *key, uin
         const struct gr_partition *p = &node->partition[gr_ring_partition(node->ring, key[i].slot)];
         __builtin_prefetch(p);
         __builtin_prefetch(&p->coordination.has_promised_self);
-        gr_changes_expect(node, &key[i]);
     }
     for (uint32_t i = 0; i < count; i++)
         gr_map_fetch(&node->cache.map, key[i].hash, true);

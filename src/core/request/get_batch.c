@@ -259,6 +259,9 @@ void gr_get_batch_on_matched(struct gr_node *node, uint16_t peer, const struct g
     uint64_t matched = message->matched.bits;
     if (batch != NULL && batch->peer == peer && !batch->link.in) {
         gr_cache_prefetch(node, batch->key, batch->count);
+        for (uint32_t i = 0; i < batch->count; i++)
+            if (!batch->read[i].asks_coordinator)
+                gr_changes_expect(node, &batch->key[i]);
         for (uint32_t i = 0, aged = 0; i < batch->count; i++) {
             bool has_age = (matched >> i & 1) && batch->read[i].asks_coordinator &&
                            aged < message->matched.age_count;
