@@ -349,7 +349,7 @@ void gr_replica_on_match(struct gr_node *node, uint16_t peer, const struct gr_me
         if (own == 0 || (own != message->match.fingerprint_list[i] && GR_RULE(node, BATCH_BLIND)) ||
             (is_ordered && (!gr_coordinator_is_self(node, partition) ||
                                gr_node_may_have_missed(node, partition))) ||
-            gr_gate_holds_read(node, key, is_ordered))
+            (node->latches.count > 0 && gr_gate_holds_read(node, key, is_ordered)))
             continue;
         reply.matched.bits |= UINT64_C(1) << i;
         if (is_ordered)

@@ -15,7 +15,8 @@ void gr_node_expect(const struct gr_node *node, const struct gr_key *key, bool a
     uint32_t partition = gr_ring_partition(node->ring, key->slot);
     const struct gr_partition *p = &node->partition[partition];
     gr_map_fetch(&node->cache.map, key->hash, again);
-    gr_changes_expect(node, key);
+    if (again)
+        gr_changes_expect(node, key);
     if (again && p->leaf != NULL) {
         gr_cursor cursor = gr_cursor_of(key->slot, key->hash);
         __builtin_prefetch(&p->leaf[gr_merkle_leaf(node->ring, partition, cursor)], 1);

@@ -88,10 +88,11 @@ static void dissolve(struct gr_node *node, struct batch *batch, bool sent)
 static void take_fingerprints(struct gr_node *node, struct batch *batch)
 {
     uint32_t kept = 0;
+    bool has_latches = node->latches.count > 0;
     gr_cache_prefetch(node, batch->key, batch->count);
     for (uint32_t i = 0; i < batch->count; i++) {
         uint64_t fingerprint = gr_replica_fingerprint(node, &batch->key[i], GR_CACHE_WHOLE, NULL);
-        if (fingerprint == 0 || gr_latch_find(node, &batch->key[i]) != NULL) {
+        if (fingerprint == 0 || (has_latches && gr_latch_find(node, &batch->key[i]) != NULL)) {
             start_get(node, batch, i, false);
             continue;
         }
