@@ -334,6 +334,27 @@ static void overtaken_read_is_repeated(void)
     expect_replies(B, 2, "1 1");
 }
 
+static bool is_read_of_a_at_b(
+    int from, int to, const struct gr_message *message, size_t frame_bytes)
+{
+    return to == B && is_delayed(from, to, message, frame_bytes);
+}
+
+// get_order-2. B answers after failover_timeout, and A must then be asked again.
+static void slow_replica_does_not_end_the_order(void)
+{
+    trio_anew_with(2);
+    trio_config(C)->failover_timeout = gr_span_ms(TRIO_DELAY_MS - 10);
+    restart_all();
+    delay(GR_MSG_READ, nullptr, "a");
+    trio_watch(is_read_of_a_at_b);
+    trio_begin(C, "GET a\nGET b");
+    trio_pass(5);
+    trio_expect(B, "SET b 1", "OK");
+    trio_expect(B, "SET a 1", "OK");
+    expect_replies(C, 2, "1 1");
+}
+
 // redis_order-3. The keys change during every attempt.
 static void reader_of_busy_keys_finishes(void)
 {
@@ -527,6 +548,7 @@ int main(void)
         {"runs replace paged keys", runs_replace_paged_keys, 2, {}},
         {"a torn MGET is repeated", torn_read_is_repeated, 2, {}},
         {"a read that overtook an earlier one is repeated", overtaken_read_is_repeated, 2, {}},
+        {"a slow replica does not end the order", slow_replica_does_not_end_the_order, 2, {}},
         {"the reader of busy keys finishes", reader_of_busy_keys_finishes, 2, {}},
         {"a read passes a block without writes", read_passes_a_block_without_writes, 2, {}},
         {"WATCH sees changes that cancel out", watch_sees_changes_that_cancel_out, 2,

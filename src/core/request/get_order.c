@@ -106,6 +106,7 @@ bool gr_get_order_asks_last(struct gr_node *node, struct gr_get *get)
         gr_record_is_part(&get->merged) || !differs(get))
         return false;
     order->has_asked_last = true;
+    gr_seek_restart(node, &order->seek); // The other replicas may have taken long.
     ask(node, get, (uint8_t)order->position);
     return true;
 }
