@@ -121,6 +121,24 @@ static void read_waits_for_a_commit(void)
     expect_replies(B, 4, "OK QUEUED QUEUED [1 1]");
 }
 
+// route-13.
+static void lost_commit_releases_its_lock(void)
+{
+    trio_expect(A, "SET k v", "OK");
+    trio_delay(B, true);
+    trio_begin(B, "MULTI\nAPPEND k !\nEXEC");
+    for (int ms = 0; ms < 1000 && gr_node_stats(trio_node(A)).locks == 0; ms++)
+        trio_pass(1);
+    trio_drop(GR_MSG_COMMAND, true);
+    trio_pass(2 * (int64_t)TRIO_DELAY_MS);
+    trio_drop(GR_MSG_COMMAND, false);
+    trio_begin(C, "GET k");
+    for (int64_t end_ms = trio_ms() + 6000; trio_ms() < end_ms;) // B keeps hearing from A.
+        trio_expect(B2, "SET other 1", "OK");
+    trio_expect(C, "", "v");
+    expect_replies(B, 3, "OK QUEUED -INCOMPLETE");
+}
+
 // run-1.
 static void write_waits_for_earlier_dots(void)
 {
@@ -530,6 +548,7 @@ int main(void)
         {"a read waits for a commit", read_waits_for_a_commit, 2, {GR_CANARY_READ_UNLOCKED}},
         {"a command is settled before its sync", command_is_settled_before_its_sync, 2, {}},
         {"a write waits for an earlier command", write_waits_for_an_earlier_command, 2, {}},
+        {"a lost commit releases its lock", lost_commit_releases_its_lock, 2, {}},
         {"a write waits for earlier dots", write_waits_for_earlier_dots, 2,
             {GR_CANARY_RUN_SENT_EARLY}},
         {"two MSETs leave no mixture", crossing_msets, 2, {GR_CANARY_RUN_SHARES_KEYS}},

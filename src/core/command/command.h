@@ -348,6 +348,8 @@ bool gr_transaction_is_open(struct gr_node *node, uint64_t id);
 void gr_transaction_note_time(struct gr_node *node, int64_t time_us);
 int64_t gr_transaction_time(const struct gr_node *node);
 bool gr_transaction_has_failed(struct gr_node *node, uint64_t id);
+// The transaction is in a round that releases its locks, and sends no further write in it.
+bool gr_commit_is_sent(struct gr_node *node, uint64_t id);
 void gr_transaction_on_unreachable(struct gr_node *node, struct gr_call *call, uint16_t peer);
 void gr_transaction_timer(struct gr_node *node, struct gr_call *call);
 void gr_transactions_deinit(struct gr_node *node);

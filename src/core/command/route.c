@@ -34,6 +34,8 @@
 //       the first voter that takes it without a term, or to route-4. Under claims, every command does that.
 //   route-12  The lock request of a transaction that has failed gets no further time and no further coordinator. It
 //       would delay other commands, and could cause an election. locks-1 covers a late grant.
+//   route-13  If a commit has no reply at its timeout, and its transaction has nothing else to send, its locks are released.
+//       The commit may be lost, and reads would wait for those locks as long as the route waits.
 //
 //   choose -> UNSENT -the peer has answered recently (reach-3)-> SENT -result-> answered
 //     ^---------'-unreachable                 refused, or no reply to a read -'
@@ -530,6 +532,12 @@ void gr_route_on_unreachable(struct gr_node *node, struct gr_call *call, uint16_
     }
 }
 
+static void send_unlock(struct gr_node *node, const struct route *route)
+{
+    struct gr_message unlock = {.type = GR_MSG_UNLOCK, .id = route->command.transaction};
+    (void)gr_node_send(node, route->target, &unlock);
+}
+
 void gr_route_timer(struct gr_node *node, struct gr_call *call)
 {
     struct route *route = (struct route *)call;
@@ -551,14 +559,16 @@ void gr_route_timer(struct gr_node *node, struct gr_call *call)
                gr_call_goes_on(node, call, node->peer[route->target].heard)) {
         if (route->state == SENT && route->command.kind == GR_COMMAND_LOCK && !route->pinned)
             (void)send_command(node, route); // route-8
+        else if (route->command.kind == GR_COMMAND_COMMIT &&
+                 gr_commit_is_sent(node, route->command.transaction))
+            send_unlock(node, route); // route-13
         set_timer(node, route);
     } else if (may_have_written(route)) {
         fail(node, route, GR_INDETERMINATE, GR_ERR_NO_REPLY);
     } else {
         const struct gr_command *command = &route->command;
         if (command->kind == GR_COMMAND_LOCK && !command->has_others) // Its grant may be lost.
-            (void)gr_node_send(node, route->target,
-                &(struct gr_message){.type = GR_MSG_UNLOCK, .id = command->transaction});
+            send_unlock(node, route);
         fail(node, route, GR_REJECTED, GR_ERR_TIMEOUT);
     }
 }
