@@ -165,6 +165,9 @@ void gr_get_reply(struct gr_node *node, struct gr_get *get, enum gr_err err)
     else if (get->merged.count > 1)
         gr_probe(&node->probes, GR_PROBE_GET_SIBLINGS);
     uint8_t answers = gr_need_bits(gr_read_quorum_filled(quorum));
+    // An owner that counted as unreachable may have answered while the values were fetched.
+    bool is_degraded = get->is_degraded &&
+                       (quorum->need.count > 1 || !gr_need_met(&quorum->need, quorum->answered));
     struct gr_result result = {
         .outcome = err == GR_OK ? GR_DONE : GR_REJECTED,
         .err = err,
@@ -180,7 +183,7 @@ void gr_get_reply(struct gr_node *node, struct gr_get *get, enum gr_err err)
         .now = node->wall,
         .replicas_differ = get->options.compares && answers_differ(get),
         // An empty fallback node counts only beside an owner (get_degraded-1).
-        .degraded = merged && get->is_degraded && (quorum->answered != 0 || quorum->replaced == 0),
+        .degraded = merged && is_degraded && (quorum->answered != 0 || quorum->replaced == 0),
         .confirmations = gr_need_bits(get->confirmed_by & quorum->answered),
         .agreed = join_agreed(node, get),
     };
