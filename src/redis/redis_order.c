@@ -127,7 +127,6 @@ void gr_redis_order_start(struct gr_redis *session, struct gr_redis_command *cmd
         keep_words(cmd);
     } else if (cmd->total == 1 && cmd->ask.op == GR_OP_UPDATE && !cmd->barrier &&
                cmd->ask.verb != GR_VERB_RESTORE && // It makes a write for each sibling.
-
                gr_redis_has_more(session)) {
         cmd->ask.announces = true;
         cmd->turn.unordered = 1;

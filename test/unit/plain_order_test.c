@@ -449,7 +449,8 @@ static void locked_read_confirms_with_one_key(void)
     for (int ms = 0; ms < 1000 && gr_node_stats(trio_node(A)).locks == 0; ms++)
         (void)trio_ask(C, "SET {k}a 1");
     trio_expect(B, "", "[1 0 0]");
-    trio_check(trio_sent(GR_MSG_COMMAND) - before <= 4, "three locks need at most one commit");
+    uint64_t sent = trio_sent(GR_MSG_COMMAND) - before;
+    trio_check(sent == 3 || sent == 4, "three locks need at most one commit");
     trio_pass(20);
 }
 
