@@ -137,6 +137,24 @@ static bool is_mortal(struct sim *sim, uint32_t partition)
     return mortal;
 }
 
+// A scrub after the restart finds a fully reset share. Its removal is such a write too (spent-1).
+static bool has_reset_share(struct sim *sim, uint32_t partition)
+{
+    bool is_found = false;
+    struct gr_arena arena = {};
+    for (int at = 0; sim->typed.on && at < SIM_TYPED_KEYS * sim->ring.n; at++) {
+        uint16_t n = gr_ring_owners(&sim->ring, partition)[at % sim->ring.n];
+        const struct gr_key *key = &sim->typed.key[at / sim->ring.n];
+        struct gr_record stored = GR_RECORD_NOTHING;
+        if (gr_ring_partition(&sim->ring, key->slot) == partition)
+            (void)sim_disk_read(&sim->node[n].disk, key, &arena, &stored);
+        for (struct gr_siblings all = {.of = &stored}; gr_siblings_next(&all);)
+            is_found |= all.at->share && !gr_share_counts(all.at);
+    }
+    gr_arena_deinit(&arena);
+    return is_found;
+}
+
 // All who run go by one horizon in every partition that they hold, and it is that of the last call.
 static bool is_level(const struct sim *sim)
 {
@@ -167,7 +185,7 @@ void sim_audit_silent_loss(struct sim *sim)
     struct gr_record stored;
     bool fits = sim->ring.n > 1 &&
                 sim_disk_read(&host->disk, &sim->clients.key[key], &arena, &stored) == GR_OK &&
-                stored.count > 0 && !is_mortal(sim, partition);
+                stored.count > 0 && !is_mortal(sim, partition) && !has_reset_share(sim, partition);
     if (fits) {
         // All owners start again: a run that had known damage would believe what it is told.
         for (uint8_t i = 0; i < sim->ring.n; i++) {
