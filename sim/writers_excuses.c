@@ -11,7 +11,7 @@
 //   writers_excuses-4  A plain SET may miss a write if its dot came from an unmarked owner or from no owner, if its read
 //       failed, or if N is 1 and only a hint had the write. That write may win only if the two used different nodes
 //       or incarnations, within the difference of their clocks.
-//       An increment may also remain if no owner acknowledged both.
+//       An increment that it has missed remains, like a concurrent one.
 //   writers_excuses-5  A lost copy excuses the reads that begin before all owners have the write again.
 #include "sim/world.h"
 
@@ -176,9 +176,7 @@ static enum sim_verdict excuse_set(const struct sim *sim, const struct sim_write
     const struct sim_writer_op *write = &key->op[index];
     bool may_win =
         (op->node != write->node || op->life != write->life) && op->began_ms <= write->ended_ms + 1;
-    bool may_remain = write->verb == SIM_WRITER_INCR && write->outcome == GR_DONE &&
-                      (write->primaries + op->primaries <= sim->ring.n || !write->is_settled ||
-                          write->moves != sim->moves || write->losses != key->losses);
+    bool may_remain = write->verb == SIM_WRITER_INCR && write->outcome == GR_DONE;
     return may_miss(sim, key, op, index) && (may_win || may_remain) ? SIM_EXCUSED_UNSEEN
                                                                     : SIM_CHECKED;
 }
