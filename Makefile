@@ -89,6 +89,7 @@ else
 	@bench/workloads breadth
 	@bench/workloads set get incr --connections 1 --seconds 1
 	@bench/transactions
+	@bench/queues
 endif
 
 sessions: build optimized ## benchmark a session store on three sites with a network partition; SMALL=1

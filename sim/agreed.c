@@ -53,6 +53,8 @@ const struct gr_named *sim_agreed_named(struct sim *sim, const struct gr_named *
 {
     if (write->is_chosen)
         return take_chosen(sim, write, node);
+    if (write->id.run == TRANSACTION_TICKET)
+        sim_transactions_proposed(sim, write);
     if (write->id.run == STRICT_TICKET)
         sim_strict_named(sim, write);
     else

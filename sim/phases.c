@@ -169,7 +169,7 @@ bool sim_has_hints(const struct sim *sim)
 {
     uint64_t count = 0;
     for (int n = 0; n < sim->node_count; n++)
-        for (int owner = 0; owner < sim->node_count; owner++)
+        for (int owner = 0; owner < sim->node_count && sim->node[n].node != NULL; owner++)
             count += gr_node_owed(sim->node[n].node, (uint16_t)owner).count;
     return count > 0;
 }

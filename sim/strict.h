@@ -17,7 +17,7 @@
 #include "sim/sim.h"
 
 enum {
-    SIM_STRICT_TAGS = 3,        // hash tags
+    SIM_STRICT_TAGS = 3,        // groups of keys, which share a hash tag in half of the runs
     SIM_STRICT_SHARED_TAGS = 6, // further ones, for strict_shared.c
     SIM_STRICT_KEYS = 3,        // of each tag
     SIM_STRICT_NAMES = 4,
@@ -106,7 +106,7 @@ struct sim_strict_tag {
     struct gr_key key[SIM_STRICT_KEYS];
     enum sim_strict_kind kind[SIM_STRICT_KEYS];
     char name[SIM_STRICT_KEYS][16];
-    uint32_t partition;
+    uint32_t partition[SIM_STRICT_KEYS]; // They differ only if the run spreads its keys.
     unsigned locks; // the keys that get short TTLs in a run without a pattern, a bit each
 };
 
@@ -126,6 +126,7 @@ struct sim_strict {
     bool is_mild;        // one node at a time crashes or pauses, and nothing else goes wrong
     bool is_gentle;      // nodes restart in turn, and nothing else goes wrong
     bool has_past;       // the keys are first written as ordinary keys
+    bool spreads;        // the keys of a tag have different hash tags, except in strict_shared.c
     bool has_drains;
     bool is_volatile; // partitions restart by themselves, as with the memory engine
     struct gr_random random;

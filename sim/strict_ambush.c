@@ -59,7 +59,7 @@ void sim_strict_ambush_command(struct sim *sim, const struct sim_strict_op *op)
     if (!strict->is_conditional || (!strict->is_mild && strict->ambushes == 0) || sim->core != 0 ||
         sim->now < GR_MAX(strict->ambush_ns, RECOVERY_MS * (int64_t)MS) || below(sim, 4) > 0)
         return;
-    uint16_t owner = gr_ring_owners(&sim->ring, strict->tag[op->tag].partition)[0];
+    uint16_t owner = gr_ring_owners(&sim->ring, strict->tag[op->tag].partition[op->step[0].key])[0];
     int64_t delay_ns = sim_within(&strict->random, 1, 2 * (int64_t)sim->plan.delay_us_max);
     int64_t lasts_ms = add(sim, below(sim, 4) == 0 ? SIM_CRASH : SIM_PAUSE, owner, delay_ns);
     strict->ambush_ns = sim->now + (lasts_ms + (strict->is_mild ? RECOVERY_MS : GAP_MS)) * MS;

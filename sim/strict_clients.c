@@ -1,4 +1,4 @@
-// Simulated clients of strict keys: commands, blocks on the keys of one hash tag, and flushes.
+// Simulated clients of strict keys: commands, blocks on the keys of one group, and flushes.
 //
 // Operations begin at random moments, some in bursts at one node, so that increments are combined and
 // blocks form groups. Each attempt at a block is an operation of its own. Each run has its own mix.
@@ -39,15 +39,17 @@ void sim_strict_clients_init(struct sim *sim)
     strict->op = gr_hook_memory(NULL, SIM_STRICT_OPS_MAX * sizeof *strict->op);
     strict->tags = below(strict, 2) == 0 ? 1 : 1 + (int)below(strict, SIM_STRICT_TAGS);
     strict->keys = 1 + (int)below(strict, SIM_STRICT_KEYS);
+    strict->spreads = strict->keys > 1 && sim->plan.seed % 4 >= 2;
     for (int t = 0; t < strict->tags + strict->shared_tags; t++) {
         struct sim_strict_tag *tag = &strict->tag[t];
         for (int k = 0; k < SIM_STRICT_KEYS; k++) {
-            (void)snprintf(tag->name[k], sizeof tag->name[k], "s{%c}%d",
+            bool is_spread = strict->spreads && t < strict->tags;
+            (void)snprintf(tag->name[k], sizeof tag->name[k], is_spread ? "s{%c%d}" : "s{%c}%d",
                 t < strict->tags ? 't' + t : 'a' + t, k);
             tag->key[k] = gr_key_make(gr_bytes_text("locks"), gr_bytes_text(tag->name[k]));
             tag->kind[k] = t < strict->tags ? below(strict, SIM_STRICT_KINDS) : SIM_STRICT_NUMBER;
+            tag->partition[k] = gr_ring_partition(&sim->ring, tag->key[k].slot);
         }
-        tag->partition = gr_ring_partition(&sim->ring, tag->key[0].slot);
     }
     strict->blocks = blocks[below(strict, GR_COUNT(blocks))];
     strict->ttls = ttls[below(strict, GR_COUNT(ttls))];
@@ -471,8 +473,9 @@ static bool has_old_voters(const struct sim *sim, int node, uint32_t partition)
 static void end(struct sim *sim, struct sim_strict_op *op)
 {
     op->ended_ns = sim->now;
-    op->had_old_voters = has_old_voters(sim, op->node, sim->strict.tag[op->tag].partition);
-    op->harmed = sim->strict.partition[sim->strict.tag[op->tag].partition].harmed;
+    uint32_t partition = sim->strict.tag[op->tag].partition[op->step[0].key];
+    op->had_old_voters = has_old_voters(sim, op->node, partition);
+    op->harmed = sim->strict.partition[partition].harmed;
     sim->strict.open--;
     sim->lost_any |= op->outcome != GR_DONE && op->tag >= sim->strict.tags;
     sim->lost_any |= op->outcome != GR_DONE && op->began_ns < sim->strict.guaranteed_ns;
@@ -485,6 +488,11 @@ static void end(struct sim *sim, struct sim_strict_op *op)
     if (sim->strict.is_gentle && !is_expected && from_ns != 0 && op->began_ns >= from_ns)
         sim_oracle_fail(&sim->oracle, "strict %d fails without a fault: %s", number_of(sim, op),
             gr_err_info(op->err)->name);
+    bool pops = op->units == 0 && op->step[0].verb == GR_VERB_POP;
+    if (sim->strict.is_mild && pops && op->outcome == GR_INDETERMINATE &&
+        op->err != GR_ERR_UNREACHABLE)
+        sim_oracle_fail(
+            &sim->oracle, "strict %d may have lost a job", number_of(sim, op)); // strict_run-5
 }
 
 const char *sim_strict_outcome_name(enum gr_outcome outcome)
@@ -576,7 +584,8 @@ static struct sim_strict_op *first_of_group(struct sim *sim, int node, const str
 void sim_strict_named(struct sim *sim, const struct gr_named *write)
 {
     struct sim_strict_op *op = &sim->strict.op[write->id.number / TICKETS_PER_OP], *other;
-    bool is_noted = op->grouped != 0;
+    bool is_noted =
+        op->grouped != 0 || (sim->strict.spreads && op->proposed != 0); // by its primary
     while ((other = first_of_group(sim, op->node, &write->key)) != NULL)
         note_proposal(sim, other);
     if (!is_noted)

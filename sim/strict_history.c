@@ -1,4 +1,4 @@
-// Checks that the clients' history of each hash tag is linearizable.
+// Checks that the clients' history of each group of keys is linearizable.
 //
 // A depth-first search looks for an order that respects real time, and in which one server would have
 // given the same replies (Wing and Gong 1993, with the memory of Lowe 2017).
@@ -11,6 +11,7 @@
 //       began after the slowest one did. It never returns.
 //   strict_history-5  A history begins when all nodes know the pattern, and again when a partition restarts after an
 //       accepted loss. Its keys may then hold anything. What was in progress is indeterminate.
+//       The history of keys in several partitions ends there, because a lost record can leave half of a commit.
 //   strict_history-6  An ordinary write has no effect once the pattern is strict, even if it was indeterminate.
 //
 // Indeterminate operations multiply the orders, so the search first tries few of them. It begins with the order
@@ -369,6 +370,18 @@ static void check_between(
             is_exhausted(search) ? ", within the search's limit" : "");
 }
 
+static int64_t first_restart_ns(const struct sim_strict *strict, int tag)
+{
+    int64_t first_ns = FOREVER;
+    for (int key = 0; key < strict->keys; key++) {
+        const struct sim_strict_partition *partition =
+            &strict->partition[strict->tag[tag].partition[key]];
+        if (partition->restarts > 0)
+            first_ns = GR_MIN(first_ns, partition->restarted_ns[0]);
+    }
+    return first_ns;
+}
+
 void sim_strict_check_history(struct sim *sim)
 {
     const struct sim_strict *strict = &sim->strict;
@@ -377,9 +390,11 @@ void sim_strict_check_history(struct sim *sim)
     search->sim = sim;
     for (int tag = 0; tag < strict->tags && !sim->oracle.failed; tag++) {
         const struct sim_strict_partition *partition =
-            &strict->partition[strict->tag[tag].partition];
+            &strict->partition[strict->tag[tag].partition[0]];
         int64_t from_ns = strict->guaranteed_ns;
-        for (int i = 0; i <= partition->restarts; i++) { // strict_history-5
+        if (strict->spreads && first_restart_ns(strict, tag) > from_ns)
+            check_between(sim, search, tag, from_ns, first_restart_ns(strict, tag));
+        for (int i = 0; i <= partition->restarts && !strict->spreads; i++) { // strict_history-5
             int64_t until_ns = i < partition->restarts ? partition->restarted_ns[i] : FOREVER;
             if (until_ns > from_ns)
                 check_between(sim, search, tag, from_ns, until_ns);

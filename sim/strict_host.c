@@ -120,13 +120,13 @@ bool sim_strict_rot(struct sim *sim, int n, const struct sim_action *action)
         host->down_ms = action->lasts_ms;
         sim_crash(sim, n);
     }
-    if (!(is_voter ? sim_disk_rot_voter(&host->disk, tag->partition, action->draw[2])
+    if (!(is_voter ? sim_disk_rot_voter(&host->disk, tag->partition[key], action->draw[2])
                    : sim_disk_rot(&host->disk, &tag->key[key], action->draw[2])))
         return false;
     sim_tell(sim, "node %d: the %s of %s is corrupt", n, is_voter ? "voter row" : "record",
         tag->name[key]);
-    host->ruined_rows |= (uint64_t)!is_voter << tag->partition;
-    strict->partition[tag->partition].harmed |= 1U << n;
+    host->ruined_rows |= (uint64_t)!is_voter << tag->partition[key];
+    strict->partition[tag->partition[key]].harmed |= 1U << n;
     return true;
 }
 
@@ -217,7 +217,8 @@ bool sim_strict_admits(struct sim *sim, int n)
     // A real node serves only after its first links, which also tell it of the switchover (switch-2).
     bool is_starting = ((sim_is_rolling(sim) || sim->strict.is_mild) && host->life > 0 &&
                            sim->now - since < START_MS * (int64_t)MS) ||
-                       (sim->strict.is_conditional && host->config.spoken < GR_SPOKEN_TERMS);
+                       ((sim->strict.is_conditional || sim->strict.spreads) &&
+                           host->config.spoken < GR_SPOKEN_TERMS);
     return sim_node_up(sim, n) && sim_clocks_know(sim, n) && !is_draining(sim, n) && !is_starting;
 }
 

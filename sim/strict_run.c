@@ -11,6 +11,7 @@
 //       time begins when the other clients have ended. A transaction whose message was lost waits long (call-1).
 //   strict_run-3  Once all has healed, every key can be read, the replicas become equal, and no ballots are sent.
 //   strict_run-4  A rolling restart gives no error.
+//   strict_run-5  While one node at a time crashes or pauses, a pop has a certain outcome, unless its own node crashes.
 #include <string.h>
 
 #include "sim/world.h"
@@ -217,6 +218,15 @@ static bool has_late_success(const struct sim *sim, int tag, int64_t from_ns)
     return false;
 }
 
+// A key can wait for a commit in any partition of its tag.
+static bool can_serve(struct sim *sim, int tag)
+{
+    bool can = true;
+    for (int key = 0; key < sim->strict.keys; key++)
+        can = can && sim_strict_can_serve(sim, sim->core, sim->strict.tag[tag].partition[key]);
+    return can;
+}
+
 // strict_run-2.
 static void liveness(struct sim *sim)
 {
@@ -226,9 +236,9 @@ static void liveness(struct sim *sim)
     sim->must_after = after_ms(sim, SERVE_MS);
     sim_run_until(sim, after_ms(sim, 4 * (int64_t)LOOK_MS));
     for (int tag = 0; tag < strict->tags && !sim->oracle.failed; tag++) {
-        uint32_t partition = strict->tag[tag].partition;
+        uint32_t partition = strict->tag[tag].partition[0];
         int rings = sim->ring_count, node = draw_node(sim, sim->core);
-        if (strict->guaranteed_ns == 0 || !sim_strict_can_serve(sim, sim->core, partition))
+        if (strict->guaranteed_ns == 0 || !can_serve(sim, tag))
             continue;
         int64_t began_ns = sim->now;
         enum gr_err err = insist(sim, node, tag, 0, true);
@@ -241,7 +251,7 @@ static void liveness(struct sim *sim)
             err = insist(sim, node, tag, 0, true);
         sim->report->served += err == GR_OK;
         if (err != GR_OK && !has_late_success(sim, tag, began_ns) && rings == sim->ring_count &&
-            sim_strict_can_serve(sim, sim->core, partition))
+            can_serve(sim, tag))
             sim_oracle_fail(&sim->oracle,
                 "a majority of partition %u is healthy, and node %d cannot write: %s", partition,
                 node, gr_err_info(err)->name);

@@ -5,7 +5,7 @@
 //       every copy of a write that was on a majority of the disks. A salvage before the first state counts as that.
 //   strict_voters-3  The numbers of a partition's writes skip ahead only after a refusal that the operator has accepted.
 //       Stores in memory need no operator. Nor does a cluster without a pattern, once half of the replicas are lost.
-//   strict_voters-4  In a healthy cluster the voters become the owners, and no write stays pending.
+//   strict_voters-4  In a healthy cluster the voters become the owners, and no pending write, prepared write or commit record stays.
 #include <string.h>
 
 #include "base/hash.h"
@@ -118,12 +118,12 @@ void sim_strict_writing(struct sim *sim, int n, const struct gr_store_write *wri
     const struct gr_strict_state *state = &write->voter->state;
     sim_tell(sim,
         "node %d: voter row %04x of partition %u promises %llu, has version %llu.%llu, voters %x and "
-        "%x, ring %llu, last %llu, %u pending",
+        "%x, ring %llu, last %llu, %u pending, %u commits",
         n, (unsigned)(write->voter->id & 0xffff), write->partition,
         (unsigned long long)write->voter->promised.number, (unsigned long long)state->epoch.number,
         (unsigned long long)state->sequence, nodes_of(sim, &state->voters),
         nodes_of(sim, &state->next), (unsigned long long)state->ring,
-        (unsigned long long)state->last, state->pending_count);
+        (unsigned long long)state->last, state->pending_count, state->commit_count);
     note_restart(sim, write->partition, write->voter);
     sim->strict.partition[write->partition].has_served |= state->last > 0;
     sim_strict_ambush(sim, n);
@@ -287,6 +287,8 @@ const char *sim_strict_unsettled(struct sim *sim, int *ret_node, uint32_t *ret_p
                 return "still restarts";
             if (state->pending_count > 0)
                 return "has pending writes of";
+            if (state->commit_count > 0)
+                return "has prepared writes or commit records of";
         }
     }
     for (*ret_node = 0; *ret_node < sim->node_count; ++*ret_node)

@@ -74,6 +74,8 @@ struct sim_tx_step {
     struct gr_dot follows;     // the key's latest write by a command when this step was decided
     struct sim_tx_value shown; // GET: the key; POP: the member; else the old string, if asked for
     int writes;              // dots that were assigned under this step's request id, in any attempt
+    bool was_prepared;       // its commit had a prepared write at its latest proposal
+    struct gr_dot dot;       // of its latest write
     enum sim_verdict excuse; // of an increment of a ledger, if a fault has destroyed it
 };
 
@@ -92,6 +94,7 @@ struct sim_tx_op {
     bool discards;  // it ends with GR_OP_ABORT
     bool early;     // it may commit before its end: it has a barrier
     bool was_split; // it has written a collection before its commit, because of the write size
+    bool saw_loss;  // a fault has destroyed data since it began
     bool spans;     // it was open when a link of its node came up
     bool
         exclusive; // a plain SET that may bypass its coordinator: nothing else uses the key meanwhile
@@ -219,6 +222,7 @@ int sim_transactions_owners_with(
 // Before a step is sent.
 void sim_transactions_note_stored(struct sim *sim, struct sim_tx_step *step);
 struct sim_tx_value sim_transactions_shown(struct sim *sim, const struct gr_result *result);
+void sim_transactions_proposed(struct sim *sim, const struct gr_named *write);
 void sim_transactions_named(struct sim *sim, int node, const struct gr_named *write);
 void sim_transactions_check_step(struct sim *sim, const struct sim_tx_op *op,
     const struct sim_tx_step *step, const struct gr_result *result);

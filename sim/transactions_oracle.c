@@ -8,7 +8,9 @@
 //       successful one has a dot for each key that it changed, and W acknowledgements.
 //   transactions_oracle-3  The ledgers hold each acknowledged increment once, no rejected one, and
 //       any other at most once.
-//   transactions_oracle-4  The source of a move gets its dot after the destination.
+//   transactions_oracle-4  The source of a move gets its dot after the destination. A commit with prepared writes may
+//       write them in any order, because its outcome is decided. The destination then gets its dot before the run ends, unless a
+//       fault destroys data.
 //   transactions_oracle-5  A command or transaction that writes the register has seen the previous
 //       such write of the same coordinator, if that is an owner with a replica. A commit under a lost
 //       lock would not have.
@@ -27,6 +29,7 @@
 //       includes what all of them had stored when it was sent. `conditional = available` gives that up.
 //
 // Rule 3 excuses an increment whose last copy a fault has destroyed (copies-1).
+#include "core/strict/strict.h"
 #include "sim/world.h"
 
 static int number_of(const struct sim *sim, const struct sim_tx_op *op)
@@ -88,7 +91,45 @@ static void check_register(
     *latest = (struct sim_tx_write){write->dot, number_of(sim, op)};
 }
 
-static void count_write(struct sim *sim, struct sim_tx_op *op, struct sim_tx_step *step)
+// transactions_oracle-4.
+static bool has_prepared_write(
+    const struct sim *sim, const struct sim_tx_op *op, const struct gr_commit *commit)
+{
+    for (uint32_t i = 0; i < commit->write_count; i++) {
+        struct gr_request_id id = commit->write[i].id;
+        const struct sim_tx_op *writer =
+            id.run == TRANSACTION_TICKET ? &sim->transactions.op[id.number / (SIM_TX_STEPS_MAX + 1)]
+                                         : NULL;
+        if (writer != NULL && (writer == op || sim_pipeline_shares_commit(op, writer)))
+            return true;
+    }
+    return false;
+}
+
+// A voter has a prepared write of that operation's commit.
+static bool is_prepared(const struct sim *sim, const struct sim_tx_op *op)
+{
+    for (int n = 0; n < sim->node_count; n++) {
+        for (uint32_t p = 0; p < sim->ring.partitions && sim->node[n].node != NULL; p++) {
+            struct gr_voter_commits row = gr_voter_commits(sim->node[n].node, p);
+            for (uint32_t c = 0; c < row.count; c++)
+                if (has_prepared_write(sim, op, &row.commit[c]))
+                    return true;
+        }
+    }
+    return false;
+}
+
+// transactions_oracle-4.
+static void audit_move(struct sim *sim, const struct sim_tx_op *op, const struct sim_tx_step *step)
+{
+    if (step->last && step->writes > 0 && writes_of(op, ~(1u << step->key)) == 0 && !op->saw_loss)
+        sim_oracle_fail(
+            &sim->oracle, "operation %d deletes only the source of a move", number_of(sim, op));
+}
+
+static void count_write(
+    struct sim *sim, struct sim_tx_op *op, struct sim_tx_step *step, bool was_prepared)
 {
     int number = number_of(sim, op);
     step->writes++;
@@ -100,7 +141,7 @@ static void count_write(struct sim *sim, struct sim_tx_op *op, struct sim_tx_ste
         sim_oracle_fail(&sim->oracle, "operation %d writes key %d twice", number, step->key);
     if (op->answered && op->outcome == GR_REJECTED)
         sim_oracle_fail(&sim->oracle, "operation %d writes after it was rejected", number);
-    if (step->last && writes_of(op, ~(1u << step->key)) == 0)
+    if (step->last && writes_of(op, ~(1u << step->key)) == 0 && !was_prepared)
         sim_oracle_fail(&sim->oracle, "operation %d deletes the source of a move first", number);
 }
 
@@ -110,7 +151,7 @@ static void check_write(struct sim *sim, int node, struct sim_tx_op *op, struct 
     int number = number_of(sim, op);
     sim_tell(sim, "node %d writes %s for operation %d", node,
         (const char *)sim->transactions.key[step->key].key.data, number);
-    count_write(sim, op, step);
+    count_write(sim, op, step, step->was_prepared);
     if (!sim_tx_is_plain_set(op))
         sim->transactions.written[step->key] = write->dot;
     if (step->key == SIM_TX_REGISTER)
@@ -118,9 +159,11 @@ static void check_write(struct sim *sim, int node, struct sim_tx_op *op, struct 
 }
 
 // A write has the request id of the key's last change. It also has the changes of the earlier units of its group.
-static void credit_group(struct sim *sim, const struct sim_tx_op *last, enum sim_tx_key key)
+static void credit_group(
+    struct sim *sim, const struct sim_tx_op *last, const struct sim_tx_step *written)
 {
     struct sim_transactions *all = &sim->transactions;
+    enum sim_tx_key key = written->key;
     for (struct sim_tx_op *op = all->op; op < all->op + all->count && last->group != 0; op++) {
         struct sim_tx_step *change = NULL;
         if (op == last || !sim_pipeline_shares_commit(op, last))
@@ -129,15 +172,25 @@ static void credit_group(struct sim *sim, const struct sim_tx_op *last, enum sim
             change =
                 step->key == key && step->state == SIM_ANSWERED && step->written ? step : change;
         if (change != NULL)
-            count_write(sim, op, change);
+            count_write(sim, op, change, written->was_prepared);
     }
+}
+
+void sim_transactions_proposed(struct sim *sim, const struct gr_named *write)
+{
+    struct sim_tx_op *op = &sim->transactions.op[write->id.number / (SIM_TX_STEPS_MAX + 1)];
+    op->step[write->id.number % (SIM_TX_STEPS_MAX + 1)].was_prepared = is_prepared(sim, op);
 }
 
 void sim_transactions_named(struct sim *sim, int node, const struct gr_named *write)
 {
     struct sim_tx_op *op = &sim->transactions.op[write->id.number / (SIM_TX_STEPS_MAX + 1)];
-    check_write(sim, node, op, &op->step[write->id.number % (SIM_TX_STEPS_MAX + 1)], write);
-    credit_group(sim, op, op->step[write->id.number % (SIM_TX_STEPS_MAX + 1)].key);
+    struct sim_tx_step *step = &op->step[write->id.number % (SIM_TX_STEPS_MAX + 1)];
+    if (step->was_prepared && gr_dot_equal(&step->dot, &write->dot))
+        return; // A replaced coordinator has proposed the same write, which a recovery sends again.
+    step->dot = write->dot;
+    check_write(sim, node, op, step, write);
+    credit_group(sim, op, step);
     while ((op = op->combined) != NULL)
         check_write(sim, node, op, &op->step[0], write);
 }
@@ -209,11 +262,17 @@ static int write_quorum(const struct sim *sim, int node)
     return sim->scenario == SIM_SCENARIO_SITES ? sim->ring.n / sim->plan.sites / 2 + 1 : 1;
 }
 
-// A block that counts the keys asks the other site while it has its locks.
-static bool was_behind_barrier(const struct sim_transactions *all, const struct sim_tx_op *op)
+// A block that counts the keys asks the other site while it has its locks. A node that has just returned waits for
+// all locks of a partition before it takes the term (term-6).
+static bool was_behind_barrier(const struct sim *sim, const struct sim_tx_op *op)
 {
+    const struct sim_transactions *all = &sim->transactions;
+    bool is_handover = false;
+    for (int n = 0; n < sim->node_count; n++)
+        is_handover |= sim->node[n].life > 0 && op->began_ns - sim->node[n].started_at <
+                                                    sim->node[n].config.write_timeout.ns / 2;
     for (const struct sim_tx_op *other = all->op; other < all->op + all->count; other++)
-        if (other->early && (other->keys & op->keys) != 0 &&
+        if (other->early && (is_handover || (other->keys & op->keys) != 0) &&
             (other->ended == 0 || other->ended > op->began))
             return true;
     return false;
@@ -225,7 +284,7 @@ static void check_latency(struct sim *sim, const struct sim_tx_op *op)
     bool increments =
         !op->block && op->step[0].op == GR_OP_UPDATE && op->step[0].verb == GR_VERB_ADD;
     if (increments && sim->now - op->began_ns >= 2000 * (int64_t)sim->plan.wide_us &&
-        !was_behind_barrier(&sim->transactions, op))
+        !was_behind_barrier(sim, op))
         sim_oracle_fail(&sim->oracle, "the increment of operation %d waits for the other site",
             number_of(sim, op));
 }
@@ -342,6 +401,8 @@ void sim_transactions_loss_end(struct sim *sim, struct sim_loss *loss)
 {
     sim_writers_loss(sim, true);
     struct sim_transactions *all = &sim->transactions;
+    for (struct sim_tx_op *op = all->op; op < all->op + all->count; op++)
+        op->saw_loss = true;
     for (int key = SIM_TX_LEDGER; key < SIM_TX_KEYS; key++) {
         struct sim_copies after = read_ledger(sim, key, &loss->arena);
         for (struct sim_tx_op *op = all->op; op < all->op + all->count; op++)
@@ -410,6 +471,8 @@ void sim_transactions_audit(struct sim *sim)
         for (int i = 0; i < op->count && !op->final; i++)
             if (op->step[i].key >= SIM_TX_LEDGER && op->step[i].verb == GR_VERB_ADD)
                 audit_entry(sim, op, &op->step[i]);
+            else
+                audit_move(sim, op, &op->step[i]);
     if (sim->scenario == SIM_SCENARIO_OWNERLESS)
         audit_shares(sim);
     if (sim_scenario_is_serial(sim->scenario) && !sim->oracle.failed)

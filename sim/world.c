@@ -213,6 +213,8 @@ static void emit(void *host, const struct gr_effect *effect)
     case GR_EFFECT_REPLY:
         on_reply(sim, n, effect->result);
         break;
+    case GR_EFFECT_WAKE:
+        break;
     case GR_EFFECT_ORDERED:
         sim_transactions_ordered(sim, effect->ticket);
         break;

@@ -198,6 +198,8 @@ static inline void host_update(struct host *host, const struct gr_request *reque
         result->integer = there ? (int64_t)entry->counter + before : 0;
         break;
     case GR_VERB_LOCK:
+    case GR_VERB_AWAIT:
+    case GR_VERB_RAISE:
     case GR_VERB_LOAD:
         break;
     case GR_VERB_GETEX:

@@ -141,6 +141,8 @@ static void emit(void *arg, const struct gr_effect *effect)
         gr_redis_acked(session_of(effect->ticket), effect->ticket, effect->acks, effect->durable);
     } else if (effect->type == GR_EFFECT_ORDERED && session_of(effect->ticket) != NULL) {
         (void)gr_redis_ordered(session_of(effect->ticket), effect->ticket);
+    } else if (effect->type == GR_EFFECT_WAKE) {
+        gr_redis_wake(&host->shared, effect->ticket, effect->limit);
     }
     for (int i = 1; i < trio.nodes && effect->type == GR_EFFECT_WORD; i++) {
         next = trio_push(

@@ -101,6 +101,13 @@ groups:
           severity: warning
         annotations:
           summary: "{{ $labels.instance }} cannot measure its replication lag."
+      - alert: GrammeTransactionsWaiting
+        expr: gramme_prepared_writes_waiting > 0
+        for: 1m
+        labels:
+          severity: critical
+        annotations:
+          summary: "{{ $labels.instance }} has prepared writes whose outcome is unknown."
       - alert: GrammeHintsOld
         expr: gramme_hint_oldest_age_seconds > 3600
         for: 5m

@@ -293,6 +293,8 @@ static const struct gr_metric replication[] = {
     GAUGE("gramme_strict_refusing", "gramme_strict_refusing_partitions", NONE, node.strict_refusing,
         "Partitions that refuse conditional commands and strict keys, because they have lost too "
         "many disks. Only a node that has tried to use a partition counts it."),
+    GAUGE("gramme_prepared_waiting", "gramme_prepared_writes_waiting", NONE, node.prepared_waiting,
+        "Prepared writes of transactions that have waited over `failover_timeout` for their outcome. Each owner of the key counts them."),
     TEXT("gramme_strict_refusing_list", NULL, NONE, strict_refusing,
         "Those partitions, separated by spaces. Absent if there are none.", WHEN(strict_refusing)),
     COUNTER("gramme_strict_writes_total", "gramme_strict_writes_total", NONE, node.strict_writes,

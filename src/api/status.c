@@ -225,7 +225,8 @@ static void write_answer(struct gr_writer *to, struct gr_bytes info)
         {"request_load", "gramme_request_load"}, {"memory_bytes", "used_memory"},
         {"cluster_port", "gramme_cluster_port"}, {"lag_ms", "gramme_lag_ms"},
         {"lag_unknown_partitions", "gramme_lag_unknown_partitions"},
-        {"oldest_hint_s", "hint_oldest_seconds"}};
+        {"oldest_hint_s", "hint_oldest_seconds"},
+        {"prepared_writes_waiting", "gramme_prepared_waiting"}};
     write_text(to, "version", gr_info_field(info, "gramme_version"));
     write_text(to, "store", gr_info_field(info, "gramme_store"));
     write_text(to, "durability", gr_info_field(info, "gramme_durability"));

@@ -56,6 +56,10 @@ static const struct gr_err_info table[GR_ERR_COUNT] = {
         "the node's hinted handoff storage is full (hint_bytes_max)"},
     [GR_ERR_WRONG_TYPE] = {GR_CLASS_CALLER, "WRONG_TYPE", GR_PREFIX_WRONGTYPE, 409,
         "Operation against a key holding the wrong kind of value"},
+    [GR_ERR_NOT_HLL] = {GR_CLASS_CALLER, "NOT_HLL", GR_PREFIX_WRONGTYPE, 409,
+        "Key is not a valid HyperLogLog string value."},
+    [GR_ERR_BAD_HLL] = {GR_CLASS_CALLER, "BAD_HLL", GR_PREFIX_INVALIDOBJ, 409,
+        "Corrupted HLL object detected"},
     [GR_ERR_NO_INTEGER] = {GR_CLASS_CALLER, "NO_INTEGER", GR_PREFIX_ERR, 409,
         "value is not an integer or out of range"},
     [GR_ERR_NO_FLOAT] = {GR_CLASS_CALLER, "NO_FLOAT", GR_PREFIX_ERR, 409,
@@ -63,10 +67,10 @@ static const struct gr_err_info table[GR_ERR_COUNT] = {
     [GR_ERR_OVERFLOW] = {GR_CLASS_CALLER, "OVERFLOW", GR_PREFIX_ERR, 409,
         "increment or decrement would overflow"},
     [GR_ERR_LIMIT_PAGED] = {GR_CLASS_CALLER, "LIMIT_PAGED", GR_PREFIX_OOM, 413,
-        "a hash, set or sorted set is limited to 1,200,000 elements and 256 MiB; split it across "
+        "a hash, set, sorted set or list is limited to 1,200,000 elements and 256 MiB; split it across "
         "several keys"},
     [GR_ERR_LIMIT_LIST] = {GR_CLASS_CALLER, "LIMIT_LIST", GR_PREFIX_OOM, 413,
-        "a list is limited to 120,000 elements and 32 MiB; trim it, or use a sorted set"},
+        "a list is limited to 120,000 elements and 32 MiB until all nodes are upgraded"},
     [GR_ERR_LIMIT_READ] = {GR_CLASS_CALLER, "LIMIT_READ", GR_PREFIX_ERR, 413,
         "the values of these fields exceed 64 MiB, or the free part of memory_max; request fewer "
         "at a time"},
@@ -132,7 +136,7 @@ const char *gr_prefix_text(enum gr_prefix prefix)
 {
     static const char *const text[] = {"", "ERR ", "TRYAGAIN ", "LOADING ", "BUSY ", "NOTDONE ",
         "STALE ", "INCOMPLETE ", "NOREPLICAS ", "WRONGTYPE ", "BADCONTEXT ", "OOM ", "NOAUTH ",
-        "WRONGPASS ", "NOPERM "};
+        "WRONGPASS ", "NOPERM ", "INVALIDOBJ "};
     static_assert(GR_COUNT(text) == GR_PREFIX_COUNT, "every prefix has a text");
     return text[prefix];
 }

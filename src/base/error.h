@@ -52,7 +52,7 @@ enum gr_err {
     GR_ERR_LIMIT_PAGED = 44,     // a collection over 1,200,000 elements or 256 MiB
     GR_ERR_PARTIAL_DELETE = 45,  // some elements of a large key were deleted
     GR_ERR_DIVERGED = 46,        // the replicas of a paged key differ too much, or keep changing
-    GR_ERR_LIMIT_LIST = 47,      // a list
+    GR_ERR_LIMIT_LIST = 47,      // a list, in release 0.5.0
     GR_ERR_LIMIT_READ = 48,      // the values that a read names
     GR_ERR_STRICT_QUORUM = 49,   // no majority of the key's owners; nothing was done
     GR_ERR_STRICT_UNKNOWN = 50,  // an agreed write takes effect once or never
@@ -64,6 +64,8 @@ enum gr_err {
     GR_ERR_STRICT_FLUSH = 56,    // a flush has deleted only some keys
     GR_ERR_STRICT_CHANGED = 57,  // a strict key has a value that the context does not cover
     GR_ERR_TIME_CORRECTED = 58,  // a write has used a time that a pause had outdated
+    GR_ERR_NOT_HLL = 59,         // the string is no HyperLogLog
+    GR_ERR_BAD_HLL = 60,         // it has the header of one, but corrupt registers
     GR_ERR_COUNT
 };
 
@@ -93,6 +95,7 @@ enum gr_prefix {
     GR_PREFIX_NOAUTH,
     GR_PREFIX_WRONGPASS,
     GR_PREFIX_NOPERM,
+    GR_PREFIX_INVALIDOBJ,
     GR_PREFIX_COUNT
 };
 

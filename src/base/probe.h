@@ -129,6 +129,9 @@
     X(CLEAR_SCANNED, "the pages of a key were scanned before it was cleared")                      \
     X(CLEAR_IN_STEPS, "a key had too many exceptions for one write")                               \
     X(COMMAND_SOLO, "a single command ran as a transaction")                                       \
+    X(COMMIT_RESOLVED, "a node resolved its commit after a failure")                               \
+    X(PREPARED_RESOLVED, "a voter resolved prepared writes")                                       \
+    X(PREPARED_PASSED, "a merged command passed a prepared write")                                 \
     X(VALUE_KEPT, "a commit omitted a value that its lock had kept")                               \
     X(SCAN_SAME, "a replica answered a scan with its checksum")                                    \
     X(RESTART_ALONE, "a transaction restarted to run alone")                                       \

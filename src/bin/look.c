@@ -28,6 +28,7 @@ struct asked {
     char clock_ahead[24]; // in ms, of the time that the node goes by
     char store[24], run_seen[16], disk_free[24];
     char disk_reserve[24], disk_low[4];
+    int64_t prepared_waiting;
     // Actors that clocks name, and who keeps old names there, for how long, and because its store
     // was put back.
     char names[16], horizon[64], horizon_s[24], horizon_restored[4];
@@ -96,6 +97,7 @@ static void read_answer(const struct gr_status_node *node, struct asked *ret)
     ret->offers_newest = gr_info_number(info, "gramme_frame_version") >= GR_SPOKEN_NEWEST;
     copy_info(info, "gramme_frame_version_awaits", ret->waits, sizeof(ret->waits));
     copy_disk(info, ret);
+    ret->prepared_waiting = gr_info_number(info, "gramme_prepared_waiting");
     copy_lag(info, ret);
     copy_security(info, ret);
 }
@@ -192,6 +194,16 @@ static void add_lag_note(struct gr_table *note, const char *name, const struct a
     gr_table_row(note,
         (const char *const[]){gr_table_format(note, "%s: replication lag %s: partition %s %s.%s",
             name, lag_of(note, asked), asked->lag_partition, cause, hints)});
+}
+
+static void add_prepared_note(struct gr_table *note, const char *name, const struct asked *asked)
+{
+    if (asked->prepared_waiting > 0)
+        add_alarm(note, name,
+            gr_table_format(note,
+                "prepared writes wait for the outcome of a transaction: %lld. "
+                "They need a majority of the owners of each partition in that transaction.",
+                (long long)asked->prepared_waiting));
 }
 
 static void add_security_notes(struct gr_table *note, const char *name, const struct asked *asked)
@@ -395,6 +407,7 @@ static void print_status(const struct gr_status_node *node, int count)
         add_note(&note, member, &asked);
         add_disk_note(&note, member->name, &asked);
         add_lag_note(&note, member->name, &asked);
+        add_prepared_note(&note, member->name, &asked);
         add_security_notes(&note, member->name, &asked);
         add_balance_note(&note, node, count, i);
         add_waits(&waits, &asked);

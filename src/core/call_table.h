@@ -56,6 +56,8 @@ enum gr_call_flag {
     X(PIECES, GR_CALL_TRACKS, 0, NULL, gr_pieces_on_link_down, ignore, gr_pieces_timer)            \
     /* A single command that runs as a transaction. */                                             \
     X(SOLO, GR_CALL_TRACKS, 0, NULL, ignore, ignore, gr_solo_timer)                                \
+    /* A commit across partitions whose ordinary steps have failed. */                             \
+    X(RESOLVE, GR_CALL_TRACKS, 0, NULL, ignore, ignore, gr_resolve_timer)                          \
     /* An increment with an idempotency token. */                                                  \
     X(TOKEN, GR_CALL_TRACKS, 0, NULL, ignore, ignore, gr_tokens_timer)                             \
     /* A request for a token, or an increment with one, before the switchover. */                  \

@@ -148,6 +148,8 @@
     X(STRICT_FIRST_ADOPTED, "strict-first-adopted", "unit/strict_faults sim/strict", "a candidate adopts the first state, not the highest") \
     X(STRICT_PENDING_DROPPED, "strict-pending-dropped", "unit/strict_faults sim/strict", "a new coordinator drops the pending writes") \
     X(STRICT_APPLIED_EARLY, "strict-applied-early", "unit/strict_faults sim/strict", "a write reaches replicas before it is chosen") \
+    X(COMMITS_SEPARATE, "commits-separate", "unit/atomic_commit sim/conditional", "each partition of a transaction commits on its own") \
+    X(PREPARED_DROPPED, "prepared-dropped", "unit/atomic_commit sim/conditional", "a new coordinator drops the prepared writes") \
     X(STRICT_KEY_UNHELD, "strict-key-unheld", "unit/strict sim/strict", "a command runs before the earlier write of its key is applied") \
     X(STRICT_PROPOSAL_REPEATED, "strict-proposal-repeated", "unit/strict_faults sim/strict", "a command runs again after its proposal has failed") \
     X(STRICT_SETTLED_EARLY, "strict-settled-early", "unit/strict_faults sim/strict", "a write stops being pending before a majority has it") \

@@ -8,6 +8,7 @@
 
 #include "core/command/command.h"
 #include "core/handover/handover.h"
+#include "core/replica/waiters.h"
 #include "core/strict/strict.h"
 
 // ---- calls -----------------------------------------------------------------------------------

@@ -137,6 +137,8 @@ enum gr_timer_kind {
     GR_TIMER_SURVEY,
     GR_TIMER_HORIZON,
     GR_TIMER_BID,
+    GR_TIMER_RESOLVE,
+    GR_TIMER_WAITERS,
     GR_TIMER_GATE,
 };
 
@@ -236,6 +238,13 @@ struct gr_ownerless {
     size_t bytes;
 };
 
+// replica/waiters.c
+struct gr_waiters {
+    struct gr_map by_hash;
+    struct gr_list all, ready;
+    struct gr_timer timer;
+};
+
 struct gr_node {
     struct gr_node_config config;
     const struct gr_ring *ring;
@@ -288,6 +297,7 @@ struct gr_node {
     struct gr_list open_increments; // likewise (command/increments.c)
     uint32_t long_recounts;         // request/get_recount.c
     uint32_t executing;             // commands that this node coordinates, and commits
+    uint32_t resolving;             // commits, as a voter (resolve-3)
     struct gr_timer reach_timer;
     struct gr_health_state health;
     struct gr_ownerless ownerless;
@@ -344,6 +354,7 @@ struct gr_node {
     struct gr_timer bid_timer;   // coordinator-3
     struct gr_gate gate;
     struct gr_changes changes;
+    struct gr_waiters waiters;
     struct gr_map runs; // by the host's number (request/run.c)
     struct gr_moves moves;
 };

@@ -3,6 +3,7 @@
 // Owns: nothing. See node.c.
 #include "core/command/command.h"
 #include "core/handover/handover.h"
+#include "core/replica/waiters.h"
 #include "core/strict/strict.h"
 
 struct gr_node_config gr_node_config_default(void)
@@ -142,6 +143,7 @@ void gr_node_free(struct gr_node *node)
     gr_runs_deinit(node);
     gr_gate_deinit(node);
     gr_changes_deinit(node);
+    gr_waiters_deinit(node);
     gr_locks_deinit(node);
     gr_ownerless_deinit(node);
     for (uint32_t i = 0; i < node->calls.bucket_count; i++)

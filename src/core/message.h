@@ -75,9 +75,10 @@ struct gr_write {
 };
 
 enum gr_command_kind {
-    GR_COMMAND_RUN,    // execute `request`
-    GR_COMMAND_LOCK,   // lock the key, and reply with its state in `request.scope`
-    GR_COMMAND_COMMIT, // write `draft`, if it is not empty, and unlock the key
+    GR_COMMAND_RUN,     // execute `request`
+    GR_COMMAND_LOCK,    // lock the key, and reply with its state in `request.scope`
+    GR_COMMAND_COMMIT,  // write `draft`, if it is not empty, and unlock the key
+    GR_COMMAND_RESOLVE, // take `step` for `commit` in the key's partition
 };
 
 // What keeps other nodes from coordinating a command's key meanwhile (route-11).
@@ -116,9 +117,12 @@ struct gr_command {
     bool is_urgent : 1;      // RUN, LOCK: election-5
     bool is_preferred : 1;   // RUN, LOCK: the receiver is the sender's first choice
     uint8_t avoided;         // RUN, LOCK: the positions of the voters that the sender avoids
+    uint8_t step;            // with `commit`: enum gr_commit_step
     uint32_t parts;          // COMMIT: commit_parts-1; 0: the key is committed on its own
     int64_t time_us;         // COMMIT: the latest value of TIME, or 0 (transaction-9)
     struct gr_record draft;  // COMMIT (data/draft.h)
+    // COMMIT, RESOLVE: commit_atomic.c, or NULL. It has no writes.
+    const struct gr_commit *commit;
     // RUN, LOCK: the sender's replica, filled and without values (route-6), or NULL. It is not copied.
     const struct gr_record *replica;
     gr_term_stamp

@@ -289,6 +289,17 @@ struct gr_msg_survey {
     uint64_t round; // a pruning round that is complete
 };
 
+struct gr_msg_forget {
+    uint32_t partition;
+    struct gr_commit_id id;
+    bool is_known; // The receiving node knows the outcome (commits-4).
+};
+
+struct gr_msg_wake {
+    uint64_t key_hash;
+    uint32_t elements;
+};
+
 struct gr_msg_floor_if {
     uint64_t patterns; // the digest of the bucket's strict patterns (flush-5)
 };

@@ -134,7 +134,11 @@
     /* The answer to a SURVEY. Its `floors` are needed. */                                         \
     X(SURVEYED, 55, surveyed, struct gr_msg_empty, NONE, gr_survey_on_surveyed, GR_SPOKEN_SURVEY)  \
     /* No member needs `floors`. They are not recorded. Not answered. */                           \
-    X(COLLECT, 56, collect, struct gr_msg_survey, NONE, gr_survey_on_collect, GR_SPOKEN_SURVEY)
+    X(COLLECT, 56, collect, struct gr_msg_survey, NONE, gr_survey_on_collect, GR_SPOKEN_SURVEY)  \
+    /* All partitions have applied the commit, so its record may go. Not answered. */              \
+    X(FORGET, 57, forget, struct gr_msg_forget, NONE, gr_commits_on_forget, GR_SPOKEN_TERMS)       \
+    /* A key that the receiver's clients wait for has elements. Not answered. */                   \
+    X(WAKE, 58, wake, struct gr_msg_wake, NONE, gr_waiters_on_wake, GR_SPOKEN_TERMS)
 // clang-format on
 
 #define GR_MESSAGE_TYPE(symbol, number, ...) GR_MSG_##symbol = (number),

@@ -21,6 +21,7 @@ struct gr_moves {
     size_t bytes;       // of the log
     uint64_t end;       // the position after its last key
     uint32_t writing;   // moves that have begun to write, and have not ended
+    uint64_t commits;   // transactions that have written, and had changed several keys
     struct gr_instant logs_until, held_until, next_hold;
     struct gr_instant
         heard_since; // moves-4: peers have announced their moves since then; 0: not yet
@@ -34,6 +35,8 @@ struct gr_moves_view {
     bool has_gap;                     // the log has lost keys since the requested position
     // Transactions have rising ids. `oldest` is the first open one with changes, or 0.
     uint64_t newest, oldest;
+    uint64_t commits;        // as in struct gr_moves
+    int64_t prepared_ms;     // the age of the oldest prepared write in its voter rows; -1: none
     int64_t heard_ms;        // for how long `moved_ms` has been kept; -1: it has only this node
     const int64_t *moved_ms; // for each member, the time since its last move; -1: none is known
 };

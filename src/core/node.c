@@ -24,6 +24,7 @@
 #include "core/command/command.h"
 #include "core/handlers.h"
 #include "core/handover/handover.h"
+#include "core/replica/waiters.h"
 #include "core/strict/strict.h"
 
 enum { AWAY_NS = 50 * 1000000 };
@@ -249,6 +250,8 @@ static void (*const timer_handlers[])(struct gr_node *) = {
     [GR_TIMER_SURVEY] = gr_survey_timer,
     [GR_TIMER_HORIZON] = gr_horizon_look,
     [GR_TIMER_BID] = gr_upkeep_bid_timer,
+    [GR_TIMER_RESOLVE] = gr_resolve_look,
+    [GR_TIMER_WAITERS] = gr_waiters_timer,
     [GR_TIMER_GATE] = gr_replica_gate_timer,
 };
 

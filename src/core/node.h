@@ -239,6 +239,7 @@ enum gr_effect_type {
     GR_EFFECT_REPLY,
     GR_EFFECT_ACKED,
     GR_EFFECT_ORDERED, // the write of `ticket` has taken effect, although it has no reply yet
+    GR_EFFECT_WAKE,    // the key whose hash is `ticket` has about `limit` elements (waiters-2)
     GR_EFFECT_LOG,     // text, about `partition`; UINT32_MAX if it concerns no partition
     GR_EFFECT_HOLDS,   // what this node holds is `holds` now, durably: the others are to know
     GR_EFFECT_WORD,    // likewise what it says of actors that are over: `word`
@@ -550,6 +551,7 @@ struct gr_node_stats {
     // partitions for which gr_node_is_refusing holds.
     uint64_t strict_writes, strict_epochs;
     uint32_t strict_refusing;
+    uint32_t prepared_waiting; // writes in this node's voter rows, for over failover_timeout
     // Anti-entropy. Partitions: held here, not yet read once in this run, not what was written, and
     // found behind in the last round with any peer.
     uint32_t partitions, unread, damaged, behind;

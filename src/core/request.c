@@ -59,6 +59,11 @@ void gr_command_copy(
     if (command->kind == GR_COMMAND_COMMIT)
         ret->draft = gr_record_copy(arena, &command->draft, false);
     ret->replica = NULL;
+    if (command->commit == NULL)
+        return;
+    struct gr_commit *commit = gr_arena_new(arena, struct gr_commit);
+    *commit = gr_commit_copy(arena, command->commit);
+    ret->commit = commit;
 }
 
 size_t gr_command_copy_bytes(const struct gr_command *command)

@@ -43,23 +43,33 @@ enum gr_verb {
     // `limit` more names will follow. Of a sorted set nx, xx and `options` apply to each.
     // The names of a list are suffixes of unique ones. It grows at the end that the section
     // selects; xx: only if it exists;
-    // integer = its length
+    // integer = its length. Without a section, which only a transaction may omit, the names and ranks are final.
     GR_VERB_REMOVE, // its names; integer = how many were there
     GR_VERB_POP, // what its section selects, which with want_old are the result's items; integer =
-                 // how many. `limit`, unless 0: at most so many, chosen at random if by place
+                 // how many. `limit`, unless 0: at most so many, chosen at random if by place.
+                 // xx: a key of another type counts as empty
     GR_VERB_PURGE,   // inside the core only: clears an expired paged key (decide-8)
     GR_VERB_RESTORE, // `restore`, with the fields of a SET or an INSERT; integer = enum gr_restored
     // These write nothing:
     GR_VERB_MARK, // integer = a digest that changes with every write of the key; even: no such key
     GR_VERB_LOCK, // only takes the key's lock for the request's transaction
     GR_VERB_LOAD, // likewise, and reads `scope` at quorum R for the transaction's later commands
+    // Peer protocol 8 lacks the remaining verbs.
+    GR_VERB_AWAIT, // writes nothing; integer = the length of the key if its type is `limit`, else 0 (waiters-1)
+    GR_VERB_RAISE, // value: registers of a HyperLogLog (data/hll.h); integer = 1 if it is new, or one has risen
 };
 
 // Of the verbs that clients use.
 static inline bool gr_verb_may_create(enum gr_verb verb)
 {
     return verb == GR_VERB_SET || verb == GR_VERB_APPEND || verb == GR_VERB_PATCH ||
-           verb == GR_VERB_INSERT || verb == GR_VERB_ADD;
+           verb == GR_VERB_INSERT || verb == GR_VERB_ADD || verb == GR_VERB_RAISE;
+}
+
+// Of the verbs that are single commands.
+static inline bool gr_verb_only_reads(enum gr_verb verb)
+{
+    return verb == GR_VERB_MARK || verb == GR_VERB_AWAIT;
 }
 
 enum gr_option {

@@ -19,17 +19,23 @@ gr_redis_sources = files(
     'cluster/slots.c',
     'cluster/topology.c',
     'data/redis_backup.c',
+    'data/redis_bitfield.c',
+    'data/redis_bits.c',
+    'data/redis_block.c',
     'data/redis_bounded.c',
     'data/redis_bucket.c',
     'data/redis_collect.c',
     'data/redis_context.c',
     'data/redis_elements.c',
     'data/redis_expire.c',
+    'data/redis_hll.c',
     'data/redis_keys.c',
+    'data/redis_list_places.c',
     'data/redis_lists.c',
     'data/redis_many.c',
     'data/redis_move.c',
     'data/redis_scan.c',
+    'data/redis_pops.c',
     'data/redis_random.c',
     'data/redis_set_inputs.c',
     'data/redis_sets.c',
@@ -66,7 +72,7 @@ gr_redis_sources = files(
     'redis_words.c',
 )
 
-gr_redis_deps = [gr_base_dep, gr_core_dep, gr_wire_dep, gr_api_dep]
+gr_redis_deps = [gr_base_dep, gr_core_dep, gr_wire_dep, gr_api_dep, cc.find_library('m')]
 gr_redis_lib = static_library(
     'gr_redis',
     gr_redis_sources,

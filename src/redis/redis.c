@@ -21,7 +21,7 @@
 //   redis-6  No command starts while output + held + what readers will likely bring is over
 //       output_max; no answer is kept that would take output + held over twice that, except what a
 //       command has removed from the store, of which at most TAKING_MAX are under way.
-//   redis-7  While a transaction runs, commands come from there and not from the input.
+//   redis-7  While a transaction runs or a pop blocks, commands come from there and not from the input.
 //
 // Owns: input, output, commands. Bounds: GR_REDIS_WINDOW commands, GR_REDIS_CALLS_MAX calls of
 // each, the parser's limits, redis-6.
@@ -29,6 +29,7 @@
 #include <string.h>
 
 #include "redis/cluster/slots.h"
+#include "redis/data/redis_block.h"
 #include "redis/pubsub/channels.h"
 
 enum {
@@ -159,7 +160,8 @@ static void start(struct gr_redis *session, struct gr_redis_command *cmd)
     begin_sample(session, cmd);
     session->taking += cmd->takes;
     if (begins_transaction(cmd)) {
-        gr_redis_transaction_of_one(session, cmd);
+        if (!(cmd->spec->flags & GR_REDIS_BLOCKS) || !gr_redis_block_begin(session, cmd))
+            gr_redis_transaction_of_one(session, cmd);
         cmd->total = 0;
         gr_redis_finish(session, cmd);
         return;
@@ -301,7 +303,7 @@ bool gr_redis_in_transaction(const struct gr_redis *session)
 static bool has_backlog(const struct gr_redis *session)
 {
     return session->parked != NULL || gr_redis_in_transaction(session) ||
-           session->order.repeats.count > 0;
+           session->order.repeats.count > 0 || session->waiter != NULL;
 }
 
 // Starts all that may start. Nothing in here is entered twice: a result that arrives within a
@@ -316,8 +318,9 @@ void gr_redis_pump(struct gr_redis *session)
     while (!session->ending && session->login.hashing == NULL) {
         struct gr_redis_command *cmd = session->parked;
         bool fresh = cmd == NULL;
-        if (fresh && gr_redis_in_transaction(session)) {
-            if (!gr_redis_transaction_go_on(session))
+        if (fresh && (gr_redis_in_transaction(session) || session->waiter != NULL)) {
+            if (!(gr_redis_in_transaction(session) ? gr_redis_transaction_go_on
+                                                   : gr_redis_block_go_on)(session))
                 break;
             continue;
         }
@@ -353,6 +356,8 @@ void gr_redis_pump(struct gr_redis *session)
         if (!starts)
             break;
     }
+    if (session->ending && session->queue.count == 0 && session->parked == NULL)
+        gr_redis_block_end(session);
     session->pumping = false;
 }
 
@@ -483,6 +488,7 @@ void gr_redis_free(struct gr_redis *session)
         session->spare = (struct gr_redis_command *)cmd->link.after;
         gr_redis_command_destroy(cmd);
     }
+    gr_redis_block_end(session);
     gr_pubsub_remove_all(session);
     gr_redis_script_end(session);
     gr_map_deinit(&session->calls);
@@ -506,6 +512,7 @@ void gr_redis_shared_deinit(struct gr_redis_shared *shared)
     gr_traffic_deinit(&shared->traffic);
     gr_redis_stats_deinit(&shared->stats);
     gr_pubsub_deinit(&shared->pubsub);
+    gr_map_deinit(&shared->queues);
 }
 
 const char *gr_redis_address(const struct gr_redis *session)

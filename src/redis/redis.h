@@ -144,8 +144,11 @@ struct gr_redis_shared {
     struct gr_backlog_history backlogs; // the host records it
     struct gr_redis_stats stats;
     struct gr_pubsub pubsub;
+    struct gr_map queues; // of the clients in a blocking pop, by key hash (redis_block.c)
 };
 void gr_redis_shared_deinit(struct gr_redis_shared *shared); // when all sessions are freed
+// GR_EFFECT_WAKE. It only sets the timers of sessions.
+void gr_redis_wake(struct gr_redis_shared *shared, uint64_t key_hash, uint32_t elements);
 
 // A password of which the slow hash is wanted.
 struct gr_redis_password {
@@ -368,6 +371,8 @@ struct gr_bytes gr_redis_user_name(const struct gr_redis *session);
 
 uint64_t gr_redis_id(const struct gr_redis *session);
 const char *gr_redis_address(const struct gr_redis *session);
+// It waits in a blocking pop, or for replicas.
+bool gr_redis_is_blocked(const struct gr_redis *session);
 // It has yet to log in.
 bool gr_redis_is_stranger(const struct gr_redis *session);
 // Its user is admitted only from loopback.

@@ -497,7 +497,8 @@ void gr_redis_fail_with(struct gr_redis_command *cmd, const struct gr_result *re
 static void count_done(struct gr_redis_command *cmd)
 {
     char done[64] = "";
-    if (cmd->key_count > 1 && cmd->spec->last < 0 && !(cmd->spec->flags & GR_REDIS_SET))
+    if (cmd->key_count > 1 && cmd->spec->last < 0 &&
+        !(cmd->spec->flags & (GR_REDIS_COLLECTION | GR_REDIS_BITMAP | GR_REDIS_HLL)))
         snprintf(done, sizeof done, "%u of %u keys were processed", cmd->answered, cmd->total);
     else if (cmd->wrote && !cmd->unsure) // the error of a later step may say "nothing was done"
         snprintf(done, sizeof done, "the command was partly applied");

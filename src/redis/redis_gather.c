@@ -4,7 +4,7 @@
 //       them changes the state of the connection, and none would be refused or redirected.
 //   redis_gather-2  Alone, a unit that writes would make the next one wait for its commit. Gathering ends with the last
 //       such unit, or after GAP_MAX reads in a row. Those are cheaper without a lock.
-//   redis_gather-3  A plain write is no unit, because it must not fail with the key's coordinator.
+//   redis_gather-3  A plain write is no unit, because it must not fail with the key's coordinator. Nor is a pop that may block.
 //   redis_gather-4  Fewer than WRITES_MIN commands that write are cheaper one after the other, unless two in a row have
 //       the same key, or a block or script is among the units.
 //   redis_gather-5  An SPOP loads its key again for each window, and holds the lock meanwhile. Fewer than DRAWS_MIN units
@@ -36,7 +36,9 @@ static bool qualifies(const struct gr_redis_command *cmd, bool is_queued)
         return false;
     if (is_script(cmd) || (is_queued && cmd->spec->run == gr_redis_run_publish))
         return true;
-    return cmd->key_count > 0 && (!cmd->barrier || cmd->is_atomic) &&
+    bool is_short =
+        cmd->spec->flags & (GR_REDIS_TAKES | GR_REDIS_BITMAP); // although it is a transaction
+    return cmd->key_count > 0 && (!cmd->barrier || cmd->is_atomic || is_short) &&
            (cmd->spec->flags & (GR_REDIS_READ | GR_REDIS_WRITE)) &&
            strncmp(cmd->spec->name, "gr.", 3) != 0;
 }
@@ -145,7 +147,8 @@ static bool read_block(struct reader *reader, struct gr_redis_unit *unit)
 static struct gr_redis_unit *read_unit(struct reader *reader)
 {
     const struct gr_redis_host *host = &reader->session->host;
-    if (!read_command(reader) || reader->cmd->turn.kind == GR_REDIS_PLAIN_WRITE) // redis_gather-3
+    if (!read_command(reader) || reader->cmd->turn.kind == GR_REDIS_PLAIN_WRITE || // redis_gather-3
+        (reader->cmd->spec->flags & GR_REDIS_BLOCKS))
         return NULL;
     struct gr_redis_unit *unit =
         gr_arena_new(&reader->session->transaction.arena, struct gr_redis_unit);

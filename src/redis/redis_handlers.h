@@ -127,6 +127,42 @@ GR_REDIS_CLOSE(smove);
 bool gr_redis_store_set(struct gr_redis *session, struct gr_redis_command *cmd,
     const struct gr_key *key, const struct gr_bytes *member, const struct gr_bytes *score,
     size_t count);
+GR_REDIS_PREPARE(move);
+// redis_zrange.c, with redis_move.c
+GR_REDIS_PREPARE(zrangestore);
+GR_REDIS_TAKE(zrangestore);
+GR_REDIS_CLOSE(zrangestore);
+// redis_pops.c, redis_block.c
+GR_REDIS_PREPARE(bpop);
+GR_REDIS_PREPARE(mpop);
+GR_REDIS_TAKE(pop_first);
+GR_REDIS_CLOSE(pop_first);
+GR_REDIS_PREPARE(lmove);
+GR_REDIS_TAKE(lmove);
+GR_REDIS_RUN(client_unblock);
+// redis_list_places.c
+GR_REDIS_PREPARE(lpos);
+GR_REDIS_TAKE(lpos);
+GR_REDIS_PREPARE(linsert);
+GR_REDIS_TAKE(linsert);
+GR_REDIS_PREPARE(lset);
+GR_REDIS_TAKE(lset);
+// redis_bits.c, redis_bitfield.c
+GR_REDIS_PREPARE(bit_range);
+GR_REDIS_TAKE(bitcount);
+GR_REDIS_TAKE(bitpos);
+GR_REDIS_PREPARE(bitop);
+GR_REDIS_TAKE(bitop);
+GR_REDIS_CLOSE(bitop);
+GR_REDIS_PREPARE(bit);
+GR_REDIS_PREPARE(bitfield);
+GR_REDIS_TAKE(bitfield);
+// redis_hll.c
+GR_REDIS_PREPARE(pfadd);
+GR_REDIS_PREPARE(hll_union);
+GR_REDIS_TAKE(hll_union);
+GR_REDIS_CLOSE(pfcount);
+GR_REDIS_CLOSE(pfmerge);
 // redis_batch.c
 GR_REDIS_RUN(multi);
 GR_REDIS_RUN(discard);

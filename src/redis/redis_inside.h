@@ -47,12 +47,14 @@ enum gr_redis_flag {
     GR_REDIS_SLOW = 1 << 19,
     GR_REDIS_EMPTY = 1 << 20,
     GR_REDIS_ATOMIC = 1 << 21,     // not a category: runs as a transaction
-    GR_REDIS_BLOCKS = 1 << 22,     // not a category: the client chooses how long it waits
+    GR_REDIS_BLOCKS = 1 << 22,     // the client chooses how long it waits; with WRITE, a category
     GR_REDIS_BUCKET = 1 << 23,     // not a category: its third word is a bucket
     GR_REDIS_ANY_BUCKET = 1 << 24, // not a category: with WHOLE, it is not limited to one bucket
     GR_REDIS_ANY_TYPE = 1 << 25, // not a category: its key has any type, but it is not in @keyspace
     GR_REDIS_ZSET = 1 << 26,
     GR_REDIS_LIST = 1 << 27,
+    GR_REDIS_BITMAP = 1 << 28, // a category, in place of STRING
+    GR_REDIS_HLL = 1 << 29,    // likewise
     GR_REDIS_PUBSUB = 1 << 30, // a category
 };
 
@@ -65,7 +67,7 @@ struct gr_redis_spec {
     const char *name;         // lower case; a subcommand is "client|id"
     int8_t arity;             // words, its own included; -n = n or more
     uint32_t flags;           // enum gr_redis_flag
-    int8_t first, last, step; // its keys among the words; last -1 = the last word
+    int8_t first, last, step; // its keys among the words; a negative `last` counts from the end
     char
         key_use; // how it uses them: r reads, e looks but shows no value, o overwrites, u changes but shows no value, w reads and writes, d deletes
     const char *since, *summary;
@@ -364,6 +366,8 @@ struct gr_redis {
     struct gr_list queue;             // commands that are started and not yet answered
     struct gr_redis_command *parked;  // the next one, which may not start yet
     struct gr_redis_command *waiting; // a WAIT or WAITAOF
+    struct gr_redis_waiter *waiter;   // a blocking pop (redis_block.c), or NULL
+    bool pop_has_waited;              // redis_block-3
     struct gr_redis_order order;
     struct gr_redis_command *spare; // free commands, by link.after
     uint32_t spare_count;
@@ -746,6 +750,10 @@ void gr_redis_bound(
 void gr_redis_remember_writes(struct gr_redis *session, struct gr_redis_command *cmd);
 // False: the write is not known any more.
 bool gr_redis_write_acked(struct gr_redis *session, uint32_t ticket, uint8_t acks, uint8_t durable);
+
+#define GR_REDIS_UNBLOCKED "UNBLOCKED client unblocked via CLIENT UNBLOCK"
+// The session's WAIT replies as after its timeout, or with that error.
+void gr_redis_wait_unblock(struct gr_redis *session, bool fails);
 
 // ---- redis_words.c: looking at words ---------------------------------------------------------
 

@@ -32,7 +32,12 @@ static unsigned access_to(const struct gr_attempt *attempt, uint32_t at)
         spec->prepare == gr_redis_prepare_zsets)
         return (at == 1) == (spec->prepare == gr_redis_prepare_copy) ? GR_ACCESS_READ
                                                                      : GR_ACCESS_WRITE;
-    if (spec->prepare == gr_redis_prepare_rename || spec->prepare == gr_redis_prepare_smove)
+    if (spec->prepare == gr_redis_prepare_zrangestore || spec->prepare == gr_redis_prepare_bitop)
+        return at == (uint32_t)spec->first ? GR_ACCESS_WRITE : GR_ACCESS_READ;
+    if (spec->prepare == gr_redis_prepare_hll_union && at > 1)
+        return GR_ACCESS_READ;
+    if (spec->prepare == gr_redis_prepare_rename || spec->prepare == gr_redis_prepare_smove ||
+        spec->prepare == gr_redis_prepare_lmove)
         reads = at == 1;
     if (spec->prepare == gr_redis_prepare_set) {
         reads = false;
@@ -107,10 +112,12 @@ static struct gr_bytes find_closed_bucket(const struct gr_user *user,
         used = NULL; // the commands of a script are checked one by one
     if (used != NULL && !enters(user, selector, used))
         return *used;
-    for (uint32_t i = 4; spec->prepare == gr_redis_prepare_copy && i < attempt->count; i++) {
+    bool moves = spec->prepare == gr_redis_prepare_move;
+    for (uint32_t i = moves ? 2 : 4;
+        (moves || spec->prepare == gr_redis_prepare_copy) && i < attempt->count; i++) {
         char name[GR_DECIMAL_BYTES + 3];
         gr_assert(attempt->word != NULL);
-        if (!gr_redis_is(attempt->word[i - 1], "db"))
+        if (!moves && !gr_redis_is(attempt->word[i - 1], "db"))
             continue;
         snprintf(name, sizeof name, "db%.*s", GR_TEXT_SHOWN(attempt->word[i]));
         struct gr_bytes target = gr_bytes_text(strcmp(name, "db0") == 0 ? GR_BUCKET_FIRST : name);

@@ -26,36 +26,20 @@ const struct gr_redis_group gr_redis_refused[] = {
     {"scripts do not block the node and are terminated at their resource limits; use "
      "redis.log for debugging",
         " script|kill script|debug "},
-    {"lists change only at their ends, because concurrent changes at an index cannot be merged; use "
-     "LRANGE, LREM and RPUSH in a MULTI/EXEC block",
-        " lset linsert "},
-    {"read the list with LRANGE, and search it in the application or in a script", " lpos "},
-    {"Gramme is not a job queue: both sides of a network partition could move the same element; use a "
-     "message broker",
-        " lmove lmpop rpoplpush "},
-    {"both sides of a network partition could deliver the same element; use a message "
-     "broker",
-        " blpop brpop blmove blmpop brpoplpush bzpopmin bzpopmax bzmpop "},
-    {"the sorted sets are on different nodes; read them with ZRANGE, and combine them in the application",
-        " zrangestore zmpop "},
     {"use a sorted set with your own scores, or sort in the application",
         " geoadd geodist geohash geopos geosearch geosearchstore georadius georadius_ro georadiusbymember georadiusbymember_ro sort sort_ro "},
     {"streams need a total order of writes; use a message broker or a log service",
         " xadd xread xreadgroup xrange xrevrange xlen xdel xtrim xack xclaim xautoclaim xgroup xinfo xpending xsetid "},
-    {"concurrent changes to the bits of a string cannot be merged; use a set, or counters "
-     "in a hash",
-        " setbit bitop bitfield pfadd pfmerge "},
-    {"Gramme has no bitmaps or HyperLogLogs; read the string with GET or GETRANGE",
-        " getbit bitcount bitpos bitfield_ro pfcount pfdebug pfselftest "},
-    {"use COPY with DB and then DEL, in a MULTI/EXEC block", " move "},
+    {"these commands test the internals of Redis; use PFCOUNT, or GET for the registers",
+        " pfdebug pfselftest "},
     {"read the keys with GET or MGET, and process them in the application", " migrate lcs "},
     {"databases are spread over all nodes and cannot be swapped atomically; have clients "
      "SELECT the other database",
         " swapdb "},
     {"key accesses are not tracked and keys are never evicted; set a TTL with EXPIRE. `gramme top` lists the hot keys",
         " object|idletime object|freq "},
-    {"a node does not pause or unblock its clients; use CLIENT KILL, or stop the client",
-        " client|pause client|unpause client|unblock client|no-evict "},
+    {"a node does not pause its clients; use CLIENT KILL, or stop the client",
+        " client|pause client|unpause client|no-evict "},
     {"Redis' serialization format cannot represent siblings and contexts; use GR.GET and "
      "GR.PUT, or `gramme import` and `gramme export`",
         " dump restore restore-asking "},

@@ -25,6 +25,7 @@
 // Owns: session->transaction.
 #include <string.h>
 
+#include "redis/data/redis_block.h"
 #include "redis/pubsub/channels.h"
 
 enum { PATIENCE_MS = 10000, ATTEMPTS_MIN = 3, BACKOFF_US_MIN = 500, BACKOFF_DOUBLINGS = 6 };
@@ -143,7 +144,7 @@ static bool creates_key(const struct gr_redis_queued *queued, struct gr_bytes ke
     static const struct gr_redis_group creates = {
         .names = " set setex psetex mset hset hmset sadd zadd lpush rpush incr incrby "
                  "incrbyfloat decr decrby hincrby hincrbyfloat zincrby "
-                 "setnx hsetnx getset append "};
+                 "setnx hsetnx getset append pfadd "};
     const struct gr_bytes *word = queued->word;
     uint32_t keys_end =
         GR_MIN(queued->count, gr_redis_is(word[0], "mset") ? 2U * LOOKAHEAD_COMMANDS : 2U);
@@ -341,8 +342,14 @@ static void conclude(struct gr_redis *session)
     }
     tx->tag.is_strict |= tx->failure.degraded; // degraded-6
     tx->tag.is_alone |= tx->failure.alone;     // group-4
+    if (failed)
+        gr_redis_block_note_attempt(session, false);
     if (tx->failure.err == GR_ERR_RESTART && back_off(session))
         return;
+    if (gr_redis_block_continues(session)) {
+        gr_redis_transaction_end(session);
+        return;
+    }
     if (failed) {
         reply_with_failure(session);
     } else if (tx->changed) {

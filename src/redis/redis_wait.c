@@ -220,6 +220,17 @@ bool gr_redis_awaits_replicas(const struct gr_redis *session)
            (cmd->spec->run == gr_redis_run_wait || cmd->spec->run == gr_redis_run_waitaof);
 }
 
+void gr_redis_wait_unblock(struct gr_redis *session, bool fails)
+{
+    struct gr_redis_command *cmd = session->waiting;
+    if (fails) {
+        session->waiting = NULL;
+        gr_redis_fail(cmd, GR_REDIS_UNBLOCKED);
+        gr_redis_finish_with_error(session, cmd);
+    }
+    session->host.timer(session->host.host, session, (struct gr_span){1});
+}
+
 // These two run first when the command starts; then at each acknowledgement.
 GR_REDIS_RUN(wait)
 {

@@ -113,7 +113,8 @@ def samples(count: int, large: int) -> list[Command]:
             commands += [("SET", b"s\0\xff\r\n%d" % i, b"\0v%d" % i * i), ("INCRBY", f"n{i}", i - 3),
                          ("HSET", f"h{i}", "a", i, "", "", "b", "x" * i), ("SADD", f"e{i}", i, 70000, "m" * (i % 2)),
                          ("ZADD", f"z{i}", i / 7, "a", "-inf", "b", "1e300", "c"), ("RPUSH", f"l{i}", 2, "b", 2, ""),
-                         ("LPUSH", f"l{i}", i), ("PEXPIREAT", "nhezl"[i % 5] + str(i), 4000000000000 + i)]
+                         ("LPUSH", f"l{i}", i), ("PEXPIREAT", "nhezl"[i % 5] + str(i), 4000000000000 + i),
+                         ("LINSERT", f"l{i}", "AFTER", "b", "inserted"), ("LSET", f"l{i}", -2, "set")]
     for first in range(0, large, 1000):
         numbers = range(first, min(first + 1000, large))
         commands.append(("HSET", "large-hash", *(word for n in numbers for word in (f"f{n}", n))))

@@ -10,7 +10,7 @@ from typing import Any
 from lib import Cases, RespError, gramme
 from racing import Client, Command, checked, together
 
-PAGED_ABOVE, WRITE_MAX, LIST_MAX = 10_000, 120_000, 120_000  # elements
+PAGED_ABOVE, WRITE_MAX, LIST_MAX = 10_000, 120_000, 1_200_000  # elements
 SIZE = 12_000
 WAIT_S, TTL_S = 120, 3600
 COUNT = {"set": "SCARD", "hash": "HLEN", "zset": "ZCARD", "list": "LLEN"}

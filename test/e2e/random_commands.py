@@ -1,4 +1,4 @@
-"""Random commands on sorted sets and lists, sent to a redis-server and to random nodes.
+"""Random commands on sorted sets, lists, bitmaps and HyperLogLogs, sent to a redis-server and to random nodes.
 
 The keys have all three row layouts. Increments are multiples of 1/4, because other sums can differ in their last
 digits. Scores are never -0, and ranges by name are used only where all scores are equal.
@@ -16,6 +16,9 @@ SCORED = {"z:small": (12, 0), "z:other": (12, 0), "z:rows": (400, 300), "z:paged
 NAMED = {"n:small": (12, 0), "n:rows": (400, 300), "n:paged": (14000, 12000)}
 SETS = {"s:small": 8, "s:rows": 300, "s:paged": 12000}
 LISTS = ["l:small", "l:other", "l:rows"]
+PAGED_LIST, PAGED_ELEMENTS = "l:paged", 12000
+BITMAPS = {"b:small": 40, "b:other": 40, "b:large": 400_000}  # in bits
+VISITORS = {"h:small": 30, "h:other": 30, "h:dense": 100_000}  # the elements to choose from
 ODD_SCORES = ["inf", "-inf", "+inf", "0.1", "1e300", "-2.5e-300", "3.0000000000000004", "9007199254740993", "1e17"]
 NONSENSE = ["", "x", "nan", "(", "1 ", "1.5", "-1", "99999999999999999999", "WITHSCORES", "LIMIT", "NX", "[a"]
 
@@ -130,6 +133,56 @@ class Draw:
             ["LTRIM", key, *self.pick([[0, size], [-size, -1], [1, -2], self.indexes(size, size)])],
             ["LREM", key, self.between(-3, 3), values[0]]])
 
+    def on_list_places(self) -> Words:
+        key = self.pick([*LISTS, PAGED_LIST])
+        size = {"l:rows": 300, PAGED_LIST: PAGED_ELEMENTS}.get(key, 10)
+        value = self.pick(["a", "b", "", f"value {self.between(0, max(size // 3, 99))}"])
+        rank = self.maybe("RANK", self.pick([-2, -1, 1, 2]))
+        return self.pick([
+            ["LINSERT", key, self.pick(["BEFORE", "AFTER"]), value, self.pick(["a", f"value {self.between(0, 99)}"])],
+            ["LSET", key, self.index(size), value], ["LRANGE", key, *self.indexes(size, 20)],
+            ["LPOS", key, value, *rank, *self.maybe("COUNT", self.between(0, 3)), *self.maybe("MAXLEN", size // 2)]])
+
+    def pop(self) -> Words:
+        lists = [self.pick([*LISTS, PAGED_LIST, "none"]) for _ in range(self.between(2, 3))]
+        sets = [self.pick([*SCORED, "none"]) for _ in lists]
+        ends, end = [self.pick(["LEFT", "RIGHT"]) for _ in range(2)], self.pick(["MIN", "MAX"])
+        count, timeout = self.maybe("COUNT", self.between(1, 3)), 0.002
+        return self.pick([
+            ["LMOVE", *lists[:2], *ends], ["BLMOVE", *lists[:2], *ends, timeout], ["RPOPLPUSH", *lists[:2]],
+            ["BRPOPLPUSH", *lists[:2], timeout], [self.pick(["BLPOP", "BRPOP"]), *lists, timeout],
+            ["LMPOP", len(lists), *lists, ends[0], *count], ["BLMPOP", timeout, len(lists), *lists, ends[0], *count],
+            ["ZMPOP", len(sets), *sets, end, *count], ["BZMPOP", timeout, len(sets), *sets, end, *count],
+            [f"BZPOP{end}", *sets, timeout]])
+
+    def field(self, bits: int) -> Words:
+        place = [f"{self.pick('iu')}{self.pick([1, 3, 8, 17, 63])}", self.pick([self.between(0, bits), "#2"])]
+        amount = self.pick([self.between(-9, 9), self.between(-2 ** 40, 2 ** 40), 2 ** 63 - 1])
+        return self.pick([["GET", *place], ["SET", *place, amount], ["INCRBY", *place, amount],
+                          ["OVERFLOW", self.pick(["WRAP", "SAT", "FAIL"])]])
+
+    def on_bitmap(self) -> Words:
+        key, bits = self.pick([*BITMAPS.items()])
+        span = self.maybe(self.index(bits // 8), self.index(bits // 8), *self.maybe(self.pick(["BYTE", "BIT"])))
+        return self.pick([
+            ["SETBIT", key, self.between(0, bits), self.between(0, 1)], ["GETBIT", key, self.between(0, bits)],
+            ["BITCOUNT", key, *span], ["BITPOS", key, self.between(0, 1), *span], ["GET", "b:other"],
+            ["BITFIELD", key, *(word for _ in range(self.between(1, 4)) for word in self.field(bits))],
+            ["BITOP", self.pick(["AND", "OR", "XOR"]), "b:result", key, self.pick([*BITMAPS])],
+            ["BITOP", "NOT", "b:other", "b:small"], ["BITCOUNT", "b:result"]])
+
+    def on_hyperloglog(self) -> Words:
+        key, size = self.pick([*VISITORS.items()])
+        return self.pick([
+            ["PFADD", key, *(self.between(0, size) for _ in range(self.between(0, min(size // 10, 2000))))],
+            ["PFCOUNT", key, *self.maybe(self.pick([*VISITORS, "h:result"]))],
+            self.pick([["PFMERGE", "h:result", key, "h:other"], ["DEL", "h:result", "h:other"]])])
+
+    def store_range(self) -> Words:
+        key, (size, _) = self.pick([*SCORED.items()])
+        return ["ZRANGESTORE", "z:result", key, *self.pick([[*self.indexes(size, 20), *self.maybe("REV")],
+                                                            [*self.scores(size, 30), "BYSCORE", *self.limit(size)]])]
+
     def on_any_key(self) -> Words:
         key = self.pick([*SCORED, *NAMED, *LISTS])
         small, other = self.pick([["z:small", "z:other"], ["l:small", "l:other"]])
@@ -141,6 +194,9 @@ class Draw:
     def command(self) -> Words:
         if self.one_in(12):
             return self.on_several_sets()
+        if self.one_in(3):
+            return self.pick([self.on_list_places, self.on_list_places, self.pop, self.pop, self.on_bitmap,
+                              self.on_bitmap, self.on_hyperloglog, self.store_range])()
         words = self.on_any_key() if self.one_in(12) else self.on_list() if self.one_in(4) else self.on_sorted_set()
         if len(words) > 2 and words[1].endswith("small") and words[0][0] in "ZL" and self.one_in(25):
             position = self.between(2, len(words) - 1)
@@ -167,7 +223,8 @@ def refill() -> list[Words]:
     for key, count in SETS.items():
         commands += [["SADD", key, *(f"m{number:05}" for number in range(first, min(first + 2000, count)))]
                      for first in range(0, count, 2000)]
-    return commands
+    values = [f"value {number % (PAGED_ELEMENTS // 3)}" for number in range(PAGED_ELEMENTS)]
+    return [*commands, ["DEL", PAGED_LIST], ["RPUSH", PAGED_LIST, *values]]
 
 
 def shape(reply: list[Any]) -> Any:
@@ -210,7 +267,7 @@ def compare(cases: Cases, redis: Resp, nodes: list[Resp], receive: Receive, vers
             batch = draw.batch()
             sent += max(1, len(batch) - 2)
             ask(batch)
-    cases.ok(not wrong, f"{sent} random commands on sorted sets and lists, RESP{version}", "\n".join(wrong))
+    cases.ok(not wrong, f"{sent} random commands, RESP{version}", "\n".join(wrong))
     differ = [key for key in {**SCORED, **NAMED}
               if scan(nodes, key, draw, receive) != scan([redis], key, draw, receive)]
     cases.equal(differ, [], "ZSCAN through changing nodes then shows the same members, each once")

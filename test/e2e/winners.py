@@ -145,11 +145,11 @@ KINDS = ("transfer block", "SMOVE", f"script with {ITEMS} keys")
 
 
 class Worker:
-    """Repeats one transaction on keys with a hash tag of their own, until an outcome is indeterminate."""
+    """Repeats one transaction on keys of its own, until an outcome is indeterminate."""
 
-    def __init__(self, kind: str, tag: str) -> None:
+    def __init__(self, kind: str, name: str) -> None:
         self.kind, self.done, self.error = kind, 0, ""
-        self.keys = [f"{{{tag}}}:{number}" for number in range(ITEMS if kind == KINDS[2] else 2)]
+        self.keys = [f"{name}:{number}" for number in range(ITEMS if kind == KINDS[2] else 2)]
 
     def step(self) -> list[Command]:
         if self.kind == "transfer block":
@@ -196,7 +196,8 @@ def partial_commit(cases: Cases, cluster: Any) -> None:
                 faults[worker.kind] += filter(None, [worker.fault(client)])
 
     for turn in range(KILLS):
-        new = [Worker(kind, f"{kind}:{turn}:{number}") for kind in KINDS for number in range(CLIENTS_PER_KIND)]
+        new = [Worker(kind, ("{{{}}}" if number % 2 else "{}").format(f"{kind}:{turn}:{number}"))  # hash tags
+               for kind in KINDS for number in range(CLIENTS_PER_KIND)]
         workers += new
         jobs: list[Callable[[], None]] = [functools.partial(worker.work, cluster.port(1)) for worker in new]
         together([kill, *jobs])

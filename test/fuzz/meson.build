@@ -24,6 +24,7 @@ fuzzers = [
     ['lua_pattern', gr_shell_dep, 2000],
     ['lua_json', gr_shell_dep],
     ['lua_pack', gr_shell_dep],
+    ['hll', gr_wire_dep, 2000],
     ['rdb', gr_wire_dep],
     ['backup', gr_wire_dep, 2000],
     ['wal', gr_store_dep],

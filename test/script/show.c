@@ -389,6 +389,7 @@ void show_effect(struct words *words, struct effects *effects, const struct gr_e
             text_add(&text, " has=%llu", (unsigned long long)effect->word->has);
         break;
     case GR_EFFECT_ORDERED:
+    case GR_EFFECT_WAKE:
     case GR_EFFECT_NAMED:
     case GR_EFFECT_SAW:
         return;

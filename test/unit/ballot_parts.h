@@ -2,6 +2,7 @@
 #ifndef GR_TEST_UNIT_BALLOT_PARTS_H
 #define GR_TEST_UNIT_BALLOT_PARTS_H
 
+#include "core/data/draft.h"
 #include "test/unit/frame_command_parts.h"
 
 static inline struct gr_epoch some_epoch(struct gr_random *random)
@@ -19,6 +20,20 @@ static inline struct gr_voter_set some_voters(struct gr_random *random, uint8_t 
         set.voter[i].row = gr_random_next(random) | 1;
     }
     return set;
+}
+
+static inline struct gr_commit some_prepared(struct gr_random *random, struct gr_arena *arena)
+{
+    struct gr_commit commit = some_commit(random, arena, false);
+    struct gr_prepared_write *write = gr_arena_new(arena, struct gr_prepared_write);
+    struct gr_dot dot = gr_draft_dot(1);
+    write->key = some_key(random, arena);
+    write->draft.context = gr_context_make(arena, NULL, 0, &dot, 1);
+    write->id = some_origin(random).id;
+    write->follows = some_flag(random);
+    commit.write = write;
+    commit.write_count = 1;
+    return commit;
 }
 
 static inline const struct gr_strict_state *some_strict_state(
@@ -46,6 +61,13 @@ static inline const struct gr_strict_state *some_strict_state(
         write[i].delta.sibling = write[i].delta.count > 0 ? sibling : NULL;
     }
     state->pending = write;
+    state->forgotten = some_flag(random) ? some_u64(random) : 0;
+    state->commit_count = (uint32_t)gr_random_below(random, 3);
+    struct gr_commit *commit = gr_arena_array(arena, struct gr_commit, state->commit_count);
+    for (uint32_t i = 0; i < state->commit_count; i++)
+        commit[i] =
+            some_flag(random) ? some_prepared(random, arena) : some_commit(random, arena, true);
+    state->commit = commit;
     return state;
 }
 
@@ -95,6 +117,12 @@ static inline void add_ballot(
         m->collect.round = (uint32_t)gr_random_next(random);
     if (m->type == GR_MSG_FLOOR_IF)
         m->floor_if.patterns = gr_random_next(random);
+    if (m->type == GR_MSG_FORGET) {
+        m->forget = (struct gr_msg_forget){.partition = partition, .is_known = some_flag(random)};
+        m->forget.id = some_commit(random, arena, false).id;
+    }
+    if (m->type == GR_MSG_WAKE)
+        m->wake = (struct gr_msg_wake){gr_random_next(random), partition};
 }
 
 static inline bool same_voters(const struct gr_voter_set *a, const struct gr_voter_set *b)
@@ -110,7 +138,10 @@ static inline bool same_strict_state(
     bool same = gr_epoch_compare(a->epoch, b->epoch) == 0 && a->sequence == b->sequence &&
                 same_voters(&a->voters, &b->voters) && same_voters(&a->next, &b->next) &&
                 a->ring == b->ring && a->last == b->last && a->is_restarting == b->is_restarting &&
-                a->pending_count == b->pending_count;
+                a->pending_count == b->pending_count && a->forgotten == b->forgotten &&
+                a->commit_count == b->commit_count;
+    for (uint32_t i = 0; same && i < a->commit_count; i++)
+        same = same_commit(&a->commit[i], &b->commit[i]);
     for (uint32_t i = 0; same && i < a->pending_count; i++)
         same = a->pending[i].number == b->pending[i].number &&
                same_key(&a->pending[i].key, &b->pending[i].key) &&

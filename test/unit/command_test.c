@@ -175,6 +175,7 @@ static void lock_delays_pruning(void)
 static void commit_continues(void)
 {
     trio_anew_with_partitions(256, TRIO); // The keys of one partition are sent together.
+    trio_set(GR_AGREED_CONDITIONAL, GR_CONDITIONAL_AVAILABLE); // Otherwise all keys are.
     trio_begin(B, stub_eval("INCR", 200));
     trio_pass(1);
     revoke_lock("k60");

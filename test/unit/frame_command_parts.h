@@ -104,6 +104,50 @@ static inline void add_run(
         request->values = values;
 }
 
+// A commit record, which names other partitions only if it may.
+static inline struct gr_commit some_commit(
+    struct gr_random *random, struct gr_arena *arena, bool has_others)
+{
+    struct gr_commit commit = {.id.run = gr_random_next(random)};
+    commit.id.time = some_u64(random);
+    commit.transaction = some_counter(random);
+    commit.primary = (uint32_t)gr_random_below(random, GR_PARTITIONS_MAX);
+    commit.other_count = has_others ? (uint32_t)gr_random_below(random, 4) : 0;
+    uint32_t *other = gr_arena_array(arena, uint32_t, commit.other_count);
+    for (uint32_t i = 0; i < commit.other_count; i++)
+        other[i] = (uint32_t)gr_random_below(random, GR_PARTITIONS_MAX);
+    commit.other = other;
+    return commit;
+}
+
+static inline bool same_commit(const struct gr_commit *a, const struct gr_commit *b)
+{
+    if (a == NULL || b == NULL)
+        return a == b;
+    bool same = gr_commit_id_equal(a->id, b->id) && a->transaction == b->transaction &&
+                a->primary == b->primary && a->other_count == b->other_count &&
+                a->write_count == b->write_count;
+    for (uint32_t i = 0; same && i < a->other_count; i++)
+        same = a->other[i] == b->other[i];
+    for (uint32_t i = 0; same && i < a->write_count; i++)
+        same = same_key(&a->write[i].key, &b->write[i].key) &&
+               same_record(&a->write[i].draft, &b->write[i].draft) &&
+               a->write[i].id.run == b->write[i].id.run &&
+               a->write[i].id.number == b->write[i].id.number &&
+               a->write[i].follows == b->write[i].follows;
+    return same;
+}
+
+static inline void add_step(struct gr_random *random, struct gr_arena *arena,
+    struct gr_command *command, enum gr_commit_step first)
+{
+    struct gr_commit *commit = gr_arena_new(arena, struct gr_commit);
+    enum gr_commit_step last = first == GR_STEP_APPLY ? GR_STEP_REVOKE : GR_STEP_APPLY;
+    command->step = (uint8_t)(first + gr_random_below(random, last - first + 1));
+    *commit = some_commit(random, arena, command->step == GR_STEP_RECORD);
+    command->commit = commit;
+}
+
 static inline const struct gr_command *some_command(
     struct gr_random *random, struct gr_arena *arena, struct gr_key key)
 {
@@ -144,6 +188,13 @@ static inline const struct gr_command *some_command(
             request->context = some_context(random, arena);
         command->parts = command->mode >= GR_MODE_AGREED ? (uint32_t)some_u64(random) : 0;
     }
+    if (command->kind == GR_COMMAND_COMMIT && command->mode == GR_MODE_AGREED &&
+        command->is_conditional && some_flag(random)) {
+        command->kind = GR_COMMAND_RESOLVE;
+        command->parts = 0;
+        add_step(random, arena, command, GR_STEP_APPLY);
+        return command;
+    }
     if (command->kind == GR_COMMAND_LOCK) {
         if (command->mode == GR_MODE_AGREED)
             request->transaction.time.ms = (int64_t)(some_u64(random) >> 1);
@@ -172,6 +223,8 @@ static inline const struct gr_command *some_command(
     command->follows = some_flag(random);
     command->confirms = command->transaction % 2 == 0;
     command->draft = some_record(random, arena, SOME_ALL);
+    if (command->parts > 0 && some_flag(random))
+        add_step(random, arena, command, GR_STEP_PREPARE);
     return command;
 }
 
@@ -337,8 +390,8 @@ static inline bool same_command(const struct gr_command *a, const struct gr_comm
            a->is_conditional == b->is_conditional && a->stamp == b->stamp &&
            a->follows == b->follows && a->is_preferred == b->is_preferred &&
            a->avoided == b->avoided && a->is_urgent == b->is_urgent && a->peeks == b->peeks &&
-           a->parts == b->parts && a->is_put == b->is_put &&
-           gr_context_equal(&a->request.context, &b->request.context);
+           a->step == b->step && same_commit(a->commit, b->commit) && a->parts == b->parts &&
+           a->is_put == b->is_put && gr_context_equal(&a->request.context, &b->request.context);
 }
 
 static inline bool same_grant(const struct gr_lock_grant *a, const struct gr_lock_grant *b)

@@ -570,6 +570,11 @@ static inline bool same_fields(const struct gr_message *a, const struct gr_messa
         return SAME(collect.round);
     case GR_MSG_FLOOR_IF:
         return SAME(floor_if.patterns);
+    case GR_MSG_FORGET:
+        return SAME(forget.partition) && SAME(forget.id.run) && SAME(forget.id.time) &&
+               SAME(forget.is_known);
+    case GR_MSG_WAKE:
+        return SAME(wake.key_hash) && SAME(wake.elements);
     default:
         return same_command_fields(a, b);
     }

@@ -139,7 +139,7 @@ static void following(void **state)
     ask("SET a 1", "+OK\r\n");
     host.refuses = true;
     static const char *const batches[] = {"MULTI\r\nSET a 2\r\nFOO\r\n",
-        "MULTI\r\nSET a 2\r\nLSET l 0 x\r\n", "MULTI\r\nSET a 2\r\nSET b 1 NX\r\n",
+        "MULTI\r\nSET a 2\r\nXADD l 0 x\r\n", "MULTI\r\nSET a 2\r\nSET b 1 NX\r\n",
         "MULTI\r\nSET a 2\r\nSETNX b 1\r\n", "WATCH a\r\nMULTI\r\nSET a 2\r\n"};
     for (size_t i = 0; i < GR_COUNT(batches); i++) {
         say(batches[i]);
@@ -195,7 +195,7 @@ static void databases(void **state)
 static void refusals(void **state)
 {
     (void)state;
-    static const char *names[] = {"BLPOP", "LSET", "MOVE", "ZMPOP", "XADD", "SWAPDB", "SAVE"};
+    static const char *names[] = {"XREAD", "SORT", "GEOADD", "PFDEBUG", "XADD", "SWAPDB", "SAVE"};
     say("CLUSTER SLOTS\r\n");
     assert_non_null(memmem(gr_redis_output(host.session)->data, gr_redis_output(host.session)->size,
         "-ERR CLUSTER is not supported: ", 31));

@@ -37,8 +37,8 @@ static void counted_by_name(void **state)
 static void parked_command_counts_once(void **state)
 {
     (void)state;
-    send_lines("DBSIZE\r\nBLPOP l 0\r\n");
-    expect_section("unsupported_blpop:count=1\r\n");
+    send_lines("DBSIZE\r\nXREAD l 0\r\n");
+    expect_section("unsupported_xread:count=1\r\n");
 }
 
 static void malformed_names_are_not_shown(void **state)
@@ -64,9 +64,9 @@ static void unknown_names_are_bounded(void **state)
     assert_int_equal(all->count, GR_REDIS_UNKNOWN_NAMES_MAX);
     assert_int_equal(all->other, 1000 - GR_REDIS_UNKNOWN_NAMES_MAX);
     assert_int_equal(host.warnings, GR_REDIS_UNKNOWN_NAMES_MAX + 1);
-    send_lines("BLPOP l 0\r\n");
-    assert_string_equal(all->named[GR_REDIS_UNKNOWN_NAMES_MAX].name, "blpop");
-    assert_non_null(strstr(host.warning, "'blpop'"));
+    send_lines("XREAD l 0\r\n");
+    assert_string_equal(all->named[GR_REDIS_UNKNOWN_NAMES_MAX].name, "xread");
+    assert_non_null(strstr(host.warning, "'xread'"));
 }
 
 static void unauthenticated_connections_add_no_name(void **state)

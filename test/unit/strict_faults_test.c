@@ -285,12 +285,13 @@ static void ends_a_lock_with_its_term(void)
     trio_expect(B, "SET k 2", "OK");
     trio_mend();
     uint64_t before = epochs(A);
-    trio_expect(A, "GET k", "2");
+    trio_expect(A, "GET {k}other", "nil");
     trio_check(epochs(A) > before, "A coordinates again");
     request.op = GR_OP_COMMIT;
     trio_event(C, (struct gr_event){.type = GR_EVENT_REQUEST, .request = &request});
     trio_pass(PAUSE_MS);
     trio_check(trio_stored(A, "k").count == 1, "the commit has written nothing");
+    trio_everywhere("GET k", "2");
 }
 
 // election-3, term-6.

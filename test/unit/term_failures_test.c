@@ -283,8 +283,8 @@ static void waits_to_delete_an_expired_strict_key(void)
 {
     trio_strict("s*");
     trio_expect(A, "SET s v PX 100", "OK");
-    trio_hold_lock("s", true);
     trio_expect(A, "GET s", "v");
+    trio_hold_lock("s", true);
     trio_pass(110);
     trio_begin(A, "GET s");
     trio_pass(10);
@@ -351,9 +351,11 @@ static void notices_a_lost_lock_at_the_next_grant(void)
     trio_expect(B, "", "[new OK]");
 }
 
-// commit-6. The two keys of the move share a proposal, which waits for the key of another partition.
+// commit-6. The two keys of the move share a proposal, which waits for a key that no majority agrees on.
 static void writes_the_proposal_of_a_move_last(void)
 {
+    trio_strict("{t}*");
+    trio_set(GR_AGREED_CONDITIONAL, GR_CONDITIONAL_AVAILABLE);
     trio_expect(A, "SET {t}from v", "OK");
     watch_commands(delay_first_write);
     BEGIN_BLOCK("RENAME {t}from {t}to", "SET other 1");

@@ -97,6 +97,7 @@ static void moves(void)
 static void large_commit_yields(void)
 {
     trio_anew_with_partitions(256, TRIO); // The keys of one partition are sent together.
+    trio_set(GR_AGREED_CONDITIONAL, GR_CONDITIONAL_AVAILABLE); // Otherwise all keys are.
     trio_begin(B, stub_eval("INCR", 200));
     trio_pass(1);
     trio_reconnect(B);

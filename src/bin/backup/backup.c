@@ -111,6 +111,9 @@ static void judge(struct backup *backup)
     const char *moved = gr_moves_why_incomplete(&backup->moves);
     if (moved != NULL)
         note_text(backup, "incomplete", GR_WORD(moved));
+    char digits[GR_DECIMAL_BYTES];
+    if (backup->moves.commits > 0)
+        note_text(backup, "commits", gr_bytes(digits, gr_decimal(backup->moves.commits, digits)));
 }
 
 // ---- the file --------------------------------------------------------------------------------

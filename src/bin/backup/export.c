@@ -372,6 +372,10 @@ static int run(struct export *export)
         {"dropped metadata", number[METADATA]}};
     gr_report_totals(export->options, gr_outfile_console(&export->out),
         is_complete ? "done" : "incomplete", totals, GR_COUNT(totals));
+    if (export->moves.commits > 0)
+        gr_report(0,
+            "warning: transactions on several keys committed during the export, and each can be in it partly (%lld counted)",
+            (long long)export->moves.commits);
     if (export->is_rdb)
         gr_report(0,
             "start Redis with `appendonly no`; otherwise it ignores an RDB file and starts empty");

@@ -12,6 +12,8 @@
 //   moves_reader-4  A member that is not covered makes the walk incomplete, unless it has written no move. That is known
 //       if fewer than W members have failed to listen all the time, and no other has heard of one (moves-4).
 //   moves_reader-5  A node of 0.5.0 has no log. It is covered if it has neither restarted nor committed a transaction.
+//   moves_reader-6  The walk also waits for the prepared writes of earlier commits (core/command/resolve.c). One that
+//       outlasts the target's patience makes it incomplete. Commits on several keys during the walk are counted.
 //
 // Owns: one connection to each member. Limits: BYTES_MAX for the keys, and the target's patience for all holds.
 #include <poll.h>
@@ -36,7 +38,7 @@ struct gr_move_log {
     int64_t retry_ms; // it is not polled earlier
     bool is_covered;
     bool is_old;     // moves_reader-5
-    int64_t commits; // of such a node
+    int64_t commits; // so far; at other nodes, those on several keys
 };
 
 // A key of a move that has followed the walk.
@@ -111,6 +113,8 @@ static const struct gr_reply *read_log(
         return NULL;
     log->is_covered = gr_reply_number(reply, "run") == log->run && !gr_reply_number(reply, "gap");
     log->position = gr_reply_number(reply, "position");
+    moves->commits += log->is_covered ? gr_reply_number(reply, "commits") - log->commits : 0;
+    log->commits = gr_reply_number(reply, "commits");
     const struct gr_reply *list = gr_reply_field(reply, "moves");
     for (uint32_t i = 0; i < list->count && log->is_covered; i++)
         take_move(moves, &list->value[i]);
@@ -127,6 +131,23 @@ void gr_moves_poll(void *host)
             read_log(moves, log, "") == NULL)
             log->retry_ms = gr_report_now_ms() + RETRY_MS;
     moves->next_poll_ms = gr_report_now_ms() + POLL_MS;
+}
+
+// moves_reader-6.
+static void await_prepared_writes(struct gr_moves_reader *moves)
+{
+    int64_t began_ms = gr_report_now_ms();
+    for (struct gr_move_log *log = moves->log; log < moves->log + moves->count; log++) {
+        while (log->is_covered && !log->is_old && moves->has_prepared == NULL) {
+            int64_t waited_ms = gr_report_now_ms() - began_ms;
+            const struct gr_reply *reply = read_log(moves, log, "");
+            if (reply == NULL || gr_reply_number(reply, "prepared-ms") < waited_ms)
+                break;
+            if (waited_ms >= moves->target->patience_ms)
+                moves->has_prepared = log->member->name;
+            (void)poll(NULL, 0, 10);
+        }
+    }
 }
 
 // moves_reader-1.
@@ -170,14 +191,17 @@ void gr_moves_open(
         if (reply != NULL) {
             log->run = gr_reply_number(reply, "run");
             log->position = gr_reply_number(reply, "position");
+            log->commits = gr_reply_number(reply, "commits");
             moves->are_announced &= gr_reply_number(reply, "heard-ms") >= 0;
         } else if (log->is_old) {
             (void)is_unchanged(log);
         }
     }
     settle(moves, "");
+    await_prepared_writes(moves);
     gr_keyset_clear(&moves->keys);
     gr_writer_clear(&moves->marked);
+    moves->commits = 0;
     moves->began_ms = gr_report_now_ms();
     target->on_wait = gr_moves_poll;
     target->host = moves;
@@ -198,6 +222,7 @@ void gr_moves_close(struct gr_moves_reader *moves)
 size_t gr_moves_end_walk(struct gr_moves_reader *moves)
 {
     settle(moves, "");
+    await_prepared_writes(moves);
     moves->round = 1;
     return moves->marked.size / sizeof(struct gr_keyset_item *);
 }
@@ -329,6 +354,13 @@ const char *gr_moves_why_incomplete(struct gr_moves_reader *moves)
     const char *name = NULL;
     if (moves->has_overflowed)
         return "transactions have moved data between more keys than the backup can track; try again under less load";
+    if (moves->has_prepared != NULL) {
+        snprintf(moves->why, sizeof moves->why,
+            "a transaction may be half applied, because %s has prepared writes that wait for its outcome; "
+            "try again when a majority of each partition's owners is up",
+            moves->has_prepared);
+        return moves->why;
+    }
     for (struct gr_move_log *log = moves->log; log < moves->log + moves->count; log++) {
         if (!log->is_old || is_unchanged(log))
             continue;

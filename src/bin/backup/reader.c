@@ -126,6 +126,11 @@ int gr_backup_verdict(const struct gr_archive *archive)
             code = gr_report(GR_EXIT_ERROR,
                 "the backup is incomplete and may lack acknowledged writes: %s",
                 gr_text_shown(&arena, note.word[1]));
+    struct gr_bytes commits = gr_backup_note(archive, "commits");
+    if (commits.data != NULL)
+        gr_report(0,
+            "warning: transactions on several keys committed during the backup, and each can be in it partly (%s counted)",
+            gr_text_shown(&arena, commits));
     gr_arena_deinit(&arena);
     return code;
 }

@@ -173,8 +173,10 @@ struct gr_moves_reader {
     int64_t began_ms, next_poll_ms;
     uint64_t round; // 0 during the walk
     struct gr_keyset keys;
-    struct gr_writer marked; // pointers to the keys that the next round reads
-    struct gr_writer later;  // the moves that have followed the walk
+    struct gr_writer marked;  // pointers to the keys that the next round reads
+    struct gr_writer later;   // the moves that have followed the walk
+    int64_t commits;          // on several keys, since the walk began
+    const char *has_prepared; // moves_reader-6: the name of that member, or NULL
     bool has_overflowed;
     bool are_announced; // by all members to their peers (moves-4)
     char name[GR_NAME_BYTES_MAX + 1], why[600];

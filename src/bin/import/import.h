@@ -19,7 +19,7 @@ struct gr_importer {
     unsigned skips;  // a bit for each enum gr_obstacle
     uint64_t source; // restore-5
     uint64_t keys;   // that the sink has got in this pass
-    uint64_t skipped, stopped, expired, hyperloglogs;
+    uint64_t skipped, stopped, expired;
     bool has_selected; // the filter has accepted a key
     struct gr_keyset reported;
     // databases.c

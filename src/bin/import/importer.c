@@ -179,8 +179,6 @@ static bool on_item(void *host, const struct gr_item *given)
         item = (struct gr_item){
             gr_bytes(&index, sizeof index), item.value, GR_RANK_ZERO + importer->count};
     check_item(importer, &item);
-    if (entry.type == GR_TYPE_STRING && (importer->only_checks || importer->in == NULL))
-        importer->hyperloglogs += item.value.size >= 16 && memcmp(item.value.data, "HYLL", 4) == 0;
     if (!makes_entries(importer) || importer->obstacle != GR_OBSTACLE_NONE)
         return true;
     struct gr_sibling sibling = {
@@ -371,10 +369,6 @@ int gr_importer_report(const struct gr_importer *importer, int code)
     bool has_filter = options->match != NULL || options->db != NULL;
     if (code == GR_EXIT_OK && has_filter && !options->follow && !importer->has_selected)
         return gr_filter_refuse(&importer->filter, "the source");
-    if (importer->hyperloglogs > 0)
-        gr_report(0,
-            "warning: HyperLogLogs are loaded as strings, and Gramme has no PFADD or PFCOUNT (%llu found)",
-            (unsigned long long)importer->hyperloglogs);
     if (importer->options->dry_run && code == GR_EXIT_OK)
         gr_report_totals(
             importer->options, stdout, "dry run", checked, GR_COUNT(checked) - unknown);

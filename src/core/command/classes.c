@@ -32,7 +32,7 @@ bool gr_class_agrees(const struct gr_node *node, const struct gr_request *reques
 enum gr_command_mode gr_mode_of(const struct gr_node *node, const struct gr_command *command)
 {
     if (gr_patterns_state(&node->patterns, &command->request.key) == GR_PATTERN_STRICT &&
-        !(command->peeks && command->kind == GR_COMMAND_RUN))
+        !(command->peeks && command->kind == GR_COMMAND_RUN) && command->kind != GR_COMMAND_RESOLVE)
         return GR_MODE_STRICT;
     if (!gr_node_uses_terms(node))
         return GR_MODE_CLAIM;
@@ -50,7 +50,7 @@ bool gr_class_is_conditional(const struct gr_request *request)
 {
     return request->op == GR_OP_UPDATE && !gr_decide_only_adds(request) &&
            !gr_degraded_is_safe(request) && request->verb != GR_VERB_RESTORE &&
-           request->verb != GR_VERB_LOAD;
+           request->verb != GR_VERB_LOAD && request->verb != GR_VERB_AWAIT;
 }
 
 // classes-2. Increments make it a counter, such as that of a limiter.
@@ -105,6 +105,9 @@ bool gr_class_note_step(
     bool is_first_change = unit->changed == NULL, is_own = unit->changed == key;
     bool is_conditional = updates && is_conditional_step(key, d);
     class->lacks_majority |= !key->has_majority;
+    class->spans |= unit->term != 0 && unit->term != key->term;
+    class->has_popped |= d->result.written && gr_request_takes_elements(request);
+    unit->term = key->term;
     if (d->result.written) {
         unit->changes += !updates_ttl(request);
         unit->changed = key;

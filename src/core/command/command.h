@@ -48,7 +48,7 @@ struct gr_decision {
     uint64_t version;         // only for a mark: as in struct gr_lock_grant
     bool conditional;         // the change follows from an earlier read of the key
     bool defers_limit;        // the size limit of a collection is left to the caller
-    bool replicas_differ;     // only for a removal (decide-7)
+    bool replicas_differ;     // only if gr_decide_repeats
     bool lacks_owners;        // fewer than R owners have answered the read
     bool is_ownerless;        // none has
     bool is_blind;            // none has, and no write in `seen` has replaced the whole key
@@ -70,6 +70,12 @@ bool gr_decide_only_adds(const struct gr_request *request);
 bool gr_decide_skips_values(const struct gr_request *request);
 // decide-7. It deletes the key, or elements that it names.
 bool gr_decide_removes(const struct gr_request *request);
+// decide-7. It may write because replicas differ.
+static inline bool gr_decide_repeats(const struct gr_request *request)
+{
+    return gr_decide_removes(request) ||
+           (request->op == GR_OP_UPDATE && request->verb == GR_VERB_RAISE);
+}
 // For edit.c: the error of a command whose check of the collection's size has that result.
 [[nodiscard]] enum gr_err gr_decide_limit(struct gr_decision *decision, enum gr_err err);
 // The key exists, or an expired value hides a live sibling.
@@ -134,6 +140,25 @@ struct gr_instant gr_abandoned_from(const struct gr_node *node, const struct gr_
 bool gr_refusal_applies(
     struct gr_node *node, enum gr_err refusal, const struct gr_decision *decision);
 
+// execute_reply-4. Any such majority of the owners meets the command's quorums, and is on enough hosts.
+bool gr_majority_suffices(
+    const struct gr_node *node, const struct gr_command *command, uint8_t majority);
+
+// ---- resolve.c -------------------------------------------------------------------------------
+
+// resolve-2. Copies the record of this node's commit. With GR_COMMIT_OPEN the primary is asked. If the requester has
+// `told`, the integer of its result is the outcome. GR_COMMIT_DONE then means that all writes are settled.
+void gr_resolve_start(struct gr_node *node, const struct gr_asker *asker,
+    const struct gr_commit *commit, enum gr_commit_outcome known);
+// Lets that member drop the record, if it holds the primary's term.
+void gr_resolve_forget(
+    struct gr_node *node, uint16_t member, const struct gr_commit *commit, bool is_known);
+void gr_resolve_timer(struct gr_node *node, struct gr_call *call);
+// resolve-3. It also counts the prepared writes that wait.
+void gr_resolve_look(struct gr_node *node);
+int64_t gr_resolve_oldest_ms(
+    struct gr_node *node); // of the prepared writes in its voter rows; -1: none
+
 // ---- doubted.c -------------------------------------------------------------------------------
 
 // Before a coordinator decides. False: it must refuse with GR_ERR_BUSY. Otherwise a relative TTL that was
@@ -145,7 +170,16 @@ void gr_doubted_check(const struct gr_node *node, struct gr_time_use use, struct
 
 // ---- solo.c ---------------------------------------------------------------------------------
 
-// Copies a single command that its coordinator has refused with GR_ERR_PAGED, and runs it.
+// It is a pop whose reply is the only copy of the elements.
+static inline bool gr_request_takes_elements(const struct gr_request *request)
+{
+    return request->op == GR_OP_UPDATE && request->verb == GR_VERB_POP && request->want_old;
+}
+
+// solo-4.
+bool gr_solo_is_needed(
+    const struct gr_node *node, const struct gr_asker *asker, const struct gr_request *request);
+// Copies such a command, or one that its coordinator has refused with GR_ERR_PAGED, and runs it.
 void gr_solo_start(
     struct gr_node *node, const struct gr_asker *asker, const struct gr_request *request);
 // Copies a single command and has it executed: by its coordinator, or in a group (solo-3).
@@ -321,6 +355,8 @@ struct gr_lock *gr_locks_find(
 void gr_locks_release(
     struct gr_node *node, const struct gr_key *key, const struct gr_lock_owner *owner);
 void gr_locks_release_all(struct gr_node *node, const struct gr_lock_owner *owner);
+// The transaction with that id, of any node, has locks here.
+bool gr_locks_exist(const struct gr_node *node, uint64_t transaction);
 void gr_locks_on_unreachable(struct gr_node *node, struct gr_call *call, uint16_t peer);
 void gr_locks_timer(struct gr_node *node, struct gr_call *call);
 void gr_locks_deinit(struct gr_node *node);

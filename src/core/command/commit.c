@@ -1,8 +1,8 @@
 // Commits a transaction: one write for each changed key, at that key's coordinator (§4.5).
 //
-// There is no two-phase commit. The agreed keys of one partition are written together (commit_parts.c), and any
-// other key on its own. A failure can therefore leave some keys written and others not. A round commits the changes
-// so far. Most transactions have one round, at their end.
+// The agreed keys of one partition are written together (commit_parts.c), and a commit record joins several partitions
+// (commit_atomic.c). Any other key is written on its own, so a failure can leave some of those written and others not.
+// A round commits the changes so far. Most transactions have one round, at their end.
 //
 //   commit-1  A round begins only when all locks have been granted. No lock is released earlier.
 //   commit-2  A round succeeds if all its writes reach W. If it fails and the transaction has certainly
@@ -64,6 +64,7 @@ enum gr_err gr_commit_begin(struct gr_node *node, struct gr_transaction *tx, enu
 {
     gr_assert(tx->loading == 0 && tx->round == GR_ROUND_NONE && tx->in_flight == 0); // commit-1
     move_sources_last(tx);
+    tx->atomic = (struct gr_atomic){0};
     enum gr_err err = tx->has_terms ? gr_parts_plan(node, tx) : GR_OK;
     if (err != GR_OK)
         return err;
@@ -93,6 +94,8 @@ static void on_committed(struct gr_node *node, const struct gr_asker *asker,
         key->locked = true; // it may be, so it is released at the end
     if (key->write == 0) {
         tx->lost |= result->err != GR_OK;
+    } else if (tx->atomic.is_on && gr_atomic_takes_result(tx, result)) {
+        // The outcome is that of the record.
     } else if (key->only_purges && result->err != GR_OK) { // exceptions-6
         bool persists = gr_err_info(result->err)->class == GR_CLASS_OURS;
         key->outcome = GR_REJECTED;
@@ -143,8 +146,8 @@ static void confirm_only(struct gr_node *node, struct gr_transaction *tx, struct
     gr_route_start(node, &asker, &command, key->coordinator, NULL);
 }
 
-static void send_part(
-    struct gr_node *node, struct gr_transaction *tx, struct gr_used_key *key, uint32_t parts)
+static void send_part(struct gr_node *node, struct gr_transaction *tx, struct gr_used_key *key,
+    uint32_t parts, bool is_preparing)
 {
     struct gr_command command = gr_transaction_command(tx, key, GR_COMMAND_COMMIT);
     command.parts = parts;
@@ -156,7 +159,11 @@ static void send_part(
     command.keeps_lock = tx->round == GR_ROUND_KEEP || key->guards_scans;
     command.confirms = tx->phase == GR_PHASE_CONFIRMS && node->config.spoken >= GR_SPOKEN_TERMS;
     command.request.id = key->id;
-    command.request.ticket = key->write = key->in_dirty.in ? gr_commit_add_write(node, tx) : 0;
+    if (!key->is_prepared)
+        key->write = key->in_dirty.in ? gr_commit_add_write(node, tx) : 0;
+    command.request.ticket = key->write;
+    if (tx->atomic.is_on && (tx->phase != GR_PHASE_CONFIRMS || is_preparing))
+        gr_atomic_mark(tx, key, &command);
     key->write_bytes = gr_command_bytes(&command);
     struct gr_shared *shared = gr_node_is_wide(node, &command.draft)
                                    ? gr_wide_write_share(&key->copy.arena, &command.draft)
@@ -186,15 +193,32 @@ static void send_key(struct gr_node *node, struct gr_transaction *tx, struct gr_
         return;
     }
     if (key->last_part == NULL) {
-        send_part(node, tx, key, key->mode == GR_MODE_STRICT);
+        send_part(node, tx, key, key->mode == GR_MODE_STRICT, false);
         return;
     }
     uint32_t parts = 1;
     for (const struct gr_used_key *other = key->next_part; other != key; other = other->next_part)
         parts++;
     key->last_part = NULL;
+    bool is_preparing = key->prepares;
     for (uint32_t i = 0; i < parts; i++, key = key->next_part)
-        send_part(node, tx, key, parts);
+        send_part(node, tx, key, parts, is_preparing);
+}
+
+// commit_atomic-1. The prepared keys of that circle are the parts.
+static void send_prepared(
+    struct gr_node *node, struct gr_transaction *tx, struct gr_used_key *first)
+{
+    uint32_t parts = first->is_prepared;
+    for (const struct gr_used_key *key = first->next_part; key != first; key = key->next_part)
+        parts += key->is_prepared;
+    struct gr_used_key *key = first;
+    for (uint32_t left = parts; left > 0; key = key->next_part) {
+        if (!key->is_prepared)
+            continue;
+        left--;
+        send_part(node, tx, key, parts, false);
+    }
 }
 
 // commit_parts-4. NULL: there is none for now. The phase ends when all have been answered.
@@ -219,7 +243,7 @@ static struct gr_used_key *next_key(const struct gr_node *node, struct gr_transa
 {
     bool failed = tx->error.err != GR_OK;
     if (tx->in_flight >= WINDOW || tx->bytes_in_flight >= WINDOW_BYTES ||
-        (failed && !tx->wrote)) // commit-3
+        (failed && (!tx->wrote || tx->atomic.is_on))) // commit-3
         return NULL;
     struct gr_used_key *confirmed = tx->phase == GR_PHASE_CONFIRMS ? next_to_confirm(tx) : NULL;
     if (tx->phase == GR_PHASE_CONFIRMS)
@@ -233,7 +257,11 @@ static struct gr_used_key *next_key(const struct gr_node *node, struct gr_transa
         tx->phase = waits ? GR_PHASE_WRITES_LAST : tx->phase;
         return key;
     }
-    while (tx->round == GR_ROUND_RELEASE && !failed && tx->next_key < tx->key_count) { // commit-4
+    while (tx->phase == GR_PHASE_APPLIES && tx->atomic.is_on && tx->next_key < tx->key_count)
+        if (tx->key[tx->next_key++]->prepares)
+            return tx->key[tx->next_key - 1];
+    while (tx->round == GR_ROUND_RELEASE && !failed && !tx->atomic.is_on &&
+           tx->next_key < tx->key_count) { // commit-4
         struct gr_used_key *key = tx->key[tx->next_key++];
         if (key->locked && !key->guards_scans && !(tx->tag.is_plain_read && key->term != 0))
             return key;
@@ -248,7 +276,7 @@ static void judge(const struct gr_node *node, struct gr_transaction *tx)
     if (tx->error.err != GR_OK && tx->wrote && !wrote)
         tx->error = (struct gr_result){.outcome = GR_REJECTED, .err = GR_ERR_RESTART};
     if (tx->error.err != GR_OK && wrote &&
-        (tx->error.outcome == GR_REJECTED || tx->write_count > 1))
+        (tx->error.outcome == GR_REJECTED || (tx->write_count > 1 && !tx->atomic.is_whole)))
         tx->failure = (struct gr_result){.outcome = GR_INDETERMINATE, .err = GR_ERR_PARTIAL_COMMIT};
     else if (tx->error.err != GR_OK)
         tx->failure = tx->error;
@@ -277,10 +305,12 @@ bool gr_commit_go_on(struct gr_node *node, struct gr_transaction *tx)
         if (pauses(node, tx))
             return false;
         struct gr_used_key *key = next_key(node, tx);
-        if (key == NULL)
+        if (key == NULL && !(tx->atomic.is_on && tx->in_flight == 0 && gr_atomic_go_on(node, tx)))
             break;
+        if (key == NULL)
+            continue;
         tx->burst -= tx->burst > 0;
-        send_key(node, tx, key);
+        (tx->phase == GR_PHASE_APPLIES ? send_prepared : send_key)(node, tx, key);
     }
     if (tx->in_flight > 0)
         return false;

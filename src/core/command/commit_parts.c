@@ -9,12 +9,14 @@
 //       keys the commit is refused before any key is sent. So is that of a group, whose units then run alone.
 //   commit_parts-4  A partition that a transaction has only read confirms its term with a round, before any write is
 //       sent. Its locks then still held after the last grant elsewhere. So does each partition of a conditional
-//       transaction in several, which may have checked a key that it changes. A transaction in one partition needs no
-//       round if its grants were confirmed.
+//       transaction whose changes do not share one outcome, because it may have checked a key that it changes. A
+//       transaction in one partition needs no round if its grants were confirmed.
 //   commit_parts-5  Only the coordinator expires a strict key (execute-8), so a transaction sees it as it was at the
 //       grant. A group restarts instead, because some of its units may have begun after the expiry.
 //   commit_parts-6  A plain read need not follow the writes that it has seen (commit-4). One key confirms each of its
 //       partitions, and one message releases all its locks at a coordinator. Their writers thus wait less.
+//   commit_parts-7  If all changes are agreed, a commit record joins those of several partitions (commit_atomic-1). A
+//       group needs none unless one unit spans two. A pop always has one, because its element is lost without a reply.
 //
 // Owns: nothing.
 #include "core/command/transaction.h"
@@ -135,6 +137,42 @@ static void link_changes(
     }
 }
 
+// commit_parts-7. All changes are agreed and linked, and are in that many partitions.
+static void plan_one_outcome(
+    struct gr_node *node, struct gr_transaction *tx, const struct plan *plan, uint32_t changed)
+{
+    const struct gr_used_key *first = NULL;
+    for (struct gr_list_node *at = tx->dirty.first; at != NULL && first == NULL; at = at->after)
+        if (!gr_record_empty(&GR_CONTAINER(at, struct gr_used_key, in_dirty)->copy.draft.record))
+            first = GR_CONTAINER(at, struct gr_used_key, in_dirty);
+    bool spans = changed > 1 && (tx->units == 0 || tx->class.spans);
+    struct gr_atomic *atomic = &tx->atomic;
+    atomic->is_on =
+        first != NULL && (spans || tx->class.has_popped) && GR_RULE(node, COMMITS_SEPARATE);
+    if (changed > 1 && !atomic->is_on)
+        return;
+    atomic->is_whole = !tx->wrote;
+    uint32_t *other = changed > 1 ? gr_arena_array(&tx->call.arena, uint32_t, changed - 1) : NULL;
+    if (atomic->is_on) {
+        gr_call_account(node, &tx->call);
+        atomic->coordinator = first->coordinator;
+        atomic->commit = (struct gr_commit){.id = {node->config.run, gr_node_hybrid(node, 0)},
+            .transaction = tx->call.id,
+            .primary = gr_ring_partition(node->ring, first->key.slot),
+            .other = other};
+    }
+    for (struct locked_partition *locked = plan->slot; locked <= plan->slot + plan->mask;
+        locked++) {
+        if (!locked->has_changes)
+            continue;
+        locked->first->confirms = locked->first->only_confirms = false;
+        if (other == NULL || locked->partition == atomic->commit.primary)
+            continue;
+        locked->parts->confirms = locked->parts->prepares = true;
+        other[atomic->commit.other_count++] = locked->partition;
+    }
+}
+
 enum gr_err gr_parts_plan(struct gr_node *node, struct gr_transaction *tx)
 {
     uint32_t slots = 2;
@@ -144,12 +182,13 @@ enum gr_err gr_parts_plan(struct gr_node *node, struct gr_transaction *tx)
     for (uint32_t i = 0; i < tx->key_count; i++) {
         struct gr_used_key *key = tx->key[i];
         key->next_part = key->last_part = NULL;
-        key->confirms = key->follows = false;
+        key->confirms = key->only_confirms = key->follows = key->prepares = false;
         if (has_term(key) && !add_key(find(node, &plan, key), tx, key))
             return GR_ERR_RESTART;
     }
     bool checks_first =
         (tx->class.is_conditional || tx->has_strict) && node->config.spoken >= GR_SPOKEN_TERMS;
+    uint32_t agreed = 0, changed = 0;
     for (struct locked_partition *locked = plan.slot; locked < plan.slot + slots; locked++) {
         if (locked->first == NULL)
             continue;
@@ -158,12 +197,16 @@ enum gr_err gr_parts_plan(struct gr_node *node, struct gr_transaction *tx)
         if (!fits && (locked->has_strict || tx->units > 1)) // commit_parts-3
             return GR_ERR_LIMIT_STRICT;
         locked->agreed = fits ? locked->agreed : 0;
+        agreed += locked->agreed;
+        changed += locked->has_changes;
         bool spans = locked->keys < tx->key_count;
         locked->first->confirms = // commit_parts-4
             !fits || (locked->has_changes ? spans && checks_first : spans || tx->is_unconfirmed);
         locked->first->only_confirms = locked->has_changes || tx->tag.is_plain_read;
     }
     link_changes(node, tx, &plan);
+    if (agreed > 0 && agreed == tx->dirty.count && gr_node_uses_terms(node))
+        plan_one_outcome(node, tx, &plan, changed);
     for (uint32_t i = 0; i < tx->key_count && !tx->tag.is_plain_read; i++) {
         struct gr_used_key *key = tx->key[i];
         struct locked_partition *locked =

@@ -18,7 +18,8 @@
 //       conflict when one of them becomes a sibling of another value.
 //   decide-6  A write to a paged hash needs no stored value, unless it increments that value.
 //   decide-7  A removal that finds nothing still writes if the replicas that it has read differ. An
-//       earlier attempt may have reached only one of them, and the reply promises W.
+//       earlier attempt may have reached only one of them, and the reply promises W. So does a
+//       PFADD that changes no register.
 //   decide-8  A PURGE clears a collection only if the coordinator finds it expired. The key may have been
 //       written again since the sender saw it.
 //
@@ -27,6 +28,7 @@
 
 #include "base/hash.h"
 #include "core/command/command.h"
+#include "core/data/hll.h"
 #include "core/data/pages.h"
 #include "core/members/time.h"
 
@@ -46,10 +48,10 @@ bool gr_decide_needs_total(const struct gr_request *request)
 bool gr_decide_only_adds(const struct gr_request *request)
 {
     enum gr_verb verb = request->verb;
-    return request->op == GR_OP_UPDATE &&
-           (((verb == GR_VERB_ADD || verb == GR_VERB_INSERT) &&
-                !gr_update_has_condition(request)) ||
-               verb == GR_VERB_LOCK || gr_update_is_plain(request) || verb == GR_VERB_PURGE);
+    return request->op == GR_OP_UPDATE && (((verb == GR_VERB_ADD || verb == GR_VERB_INSERT) &&
+                                               !gr_update_has_condition(request)) ||
+                                              verb == GR_VERB_LOCK || gr_update_is_plain(request) ||
+                                              verb == GR_VERB_PURGE || verb == GR_VERB_RAISE);
 }
 
 bool gr_decide_skips_values(const struct gr_request *request)
@@ -127,6 +129,24 @@ static struct effect append(
         .value = gr_bytes(bytes, size),
         .expires.ms = old == NULL ? 0 : old->expires.ms,
         .integer = (int64_t)size};
+}
+
+// decide-7. `repeats`: the value is written even if no register rises.
+static struct effect raise_registers(struct gr_node *node, const struct gr_request *request,
+    const struct gr_sibling *old, bool repeats)
+{
+    struct gr_bytes text = old != NULL ? old->value : gr_bytes(NULL, 0), raised;
+    if (old != NULL && !gr_hll_has_header(text))
+        return (struct effect){.err = GR_ERR_NOT_HLL};
+    if (!gr_hll_raise(&node->scratch, text, request->value, &raised))
+        return (struct effect){.err = GR_ERR_BAD_HLL};
+    if (raised.size > node->config.value_max)
+        return (struct effect){.err = GR_ERR_LIMIT_VALUE};
+    bool has_risen = raised.data != text.data;
+    return (struct effect){.action = has_risen || repeats ? REPLACE : NOTHING,
+        .value = raised,
+        .expires.ms = old == NULL ? 0 : old->expires.ms,
+        .integer = has_risen};
 }
 
 // `old` is the value that the command sees, or NULL (decide-3).
@@ -247,7 +267,8 @@ static enum gr_err update_value(
     enum gr_verb verb = request->verb;
     bool folder = gr_type_is_collection(d->read.value.type);
     bool shows = request->want_old || verb == GR_VERB_GETEX || verb == GR_VERB_GETDEL;
-    if (folder && (shows || verb == GR_VERB_APPEND || verb == GR_VERB_PATCH))
+    if (folder &&
+        (shows || verb == GR_VERB_APPEND || verb == GR_VERB_PATCH || verb == GR_VERB_RAISE))
         return GR_ERR_WRONG_TYPE;
     const struct gr_sibling whole = {.expires = d->read.value.expires};
     const struct gr_sibling *old = folder ? &whole : NULL;
@@ -258,7 +279,9 @@ static enum gr_err update_value(
     bool yields = verb == GR_VERB_EXPIRE && request->renews_ttl &&
                   d->read.value.is_default_ttl; // default_ttl-3
     static const struct gr_sibling without_ttl;
-    struct effect effect = compute(node, request, yields ? &without_ttl : old);
+    struct effect effect = verb == GR_VERB_RAISE
+                               ? raise_registers(node, request, old, d->replicas_differ)
+                               : compute(node, request, yields ? &without_ttl : old);
     gr_assert(old != NULL || effect.action <= REPLACE); // decide-3
     gr_assert(effect.err == GR_OK || effect.action == NOTHING);
     if (old == NULL && gr_decide_removes(request) && gr_decide_has_value(d)) // decide-3
@@ -379,6 +402,10 @@ static enum gr_err update(struct gr_node *node, struct gr_decision *d)
     case GR_VERB_MARK:
         d->result.integer = (int64_t)mark_of(node, d);
         return GR_OK;
+    case GR_VERB_AWAIT:
+        d->result.integer =
+            d->read.value.type == request->limit ? GR_MAX(d->read.value.count, 1U) : 0;
+        return GR_OK;
     case GR_VERB_LOCK:
     case GR_VERB_LOAD:
         d->result.time_us = gr_time_if_near(node->time_us, node->wall); // transaction-9
@@ -445,7 +472,8 @@ void gr_decide(struct gr_node *node, struct gr_decision *d)
         .expires = d->read.value.expires,
         .now = d->now};
     d->result.err = update(node, d);
-    if (d->replicas_differ && d->result.err == GR_OK && !gr_degraded_marks(node, d))
+    if (d->replicas_differ && gr_decide_removes(d->request) && d->result.err == GR_OK &&
+        !gr_degraded_marks(node, d))
         repeat_removal(node, d);
     d->result.outcome = d->result.err == GR_OK ? GR_DONE : GR_REJECTED;
     d->result.written = !gr_record_empty(&d->delta);

@@ -64,7 +64,8 @@ void gr_default_ttl_add(struct gr_node *node, struct gr_decision *d)
     bool is_given = verb == GR_VERB_EXPIRE || (verb == GR_VERB_SET && !request->keep_ttl);
     bool is_kept =
         !is_given && (request->expires.ms != 0 || !gr_default_ttl_applies(d)); // exceptions-5
-    bool writes_value = verb == GR_VERB_SET || verb == GR_VERB_APPEND || verb == GR_VERB_PATCH;
+    bool writes_value = verb == GR_VERB_SET || verb == GR_VERB_APPEND || verb == GR_VERB_PATCH ||
+                        verb == GR_VERB_RAISE;
     if (is_kept && !(writes_value && d->read.value.is_default_ttl))
         return;
     if (!is_given && !is_kept)

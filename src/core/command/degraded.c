@@ -40,7 +40,8 @@ static bool removes_by_rank(const struct gr_request *request)
 
 bool gr_degraded_admits(const struct gr_node *node, const struct gr_request *request)
 {
-    if (request->op == GR_OP_GET || request->verb == GR_VERB_LOAD || gr_degraded_is_safe(request))
+    if (request->op == GR_OP_GET || request->verb == GR_VERB_LOAD ||
+        request->verb == GR_VERB_AWAIT || gr_degraded_is_safe(request))
         return true;
     return node->config.is_available &&
            (request->verb != GR_VERB_RESTORE || request->transaction.number != 0) &&
@@ -86,7 +87,8 @@ bool gr_degraded_needs_no_owner(const struct gr_request *request)
     bool adds = verb == GR_VERB_INSERT && !gr_update_has_condition(request) &&
                 request->scope.type != GR_TYPE_LIST;
     bool has_no_reply = verb == GR_VERB_LOCK || verb == GR_VERB_LOAD || verb == GR_VERB_PURGE;
-    return request->op == GR_OP_UPDATE && (adds || has_no_reply || gr_update_is_plain(request));
+    return request->op == GR_OP_UPDATE &&
+           (adds || verb == GR_VERB_RAISE || has_no_reply || gr_update_is_plain(request));
 }
 
 // degraded-4. A TTL update that changes nothing may have missed the key or its TTL.

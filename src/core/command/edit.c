@@ -14,6 +14,7 @@
 //
 // Owns: nothing.
 #include "core/command/command.h"
+#include "core/data/score.h"
 
 enum { STEP_GROWTH = 16 };
 
@@ -41,6 +42,11 @@ static struct found find(
     return found;
 }
 
+static bool has_final_ranks(const struct gr_request *request)
+{
+    return request->scope.type == GR_TYPE_LIST && request->scope.section == NULL;
+}
+
 // edit-3. `insert` has the names and values that are written.
 static enum gr_err check_limits(const struct gr_node *node, const struct gr_decision *d,
     const struct gr_request *insert, const struct found *found)
@@ -52,7 +58,8 @@ static enum gr_err check_limits(const struct gr_node *node, const struct gr_deci
         if (insert->scope.name[i].size > GR_ELEMENT_NAME_BYTES_MAX)
             return GR_ERR_INVALID;
         if (insert->scope.type != GR_TYPE_ZSET && size > 0 &&
-            request->values[i].size > node->config.value_max)
+            request->values[i].size >
+                node->config.value_max + (has_final_ranks(request) ? GR_RANK_BYTES : 0))
             return GR_ERR_LIMIT_VALUE;
         bytes += (int64_t)(insert->scope.name[i].size + size);
     }
@@ -128,7 +135,7 @@ static enum gr_err insert(
 {
     const struct gr_request *request = d->request;
     struct gr_request ordered;
-    if (gr_collections[request->scope.type].is_ordered) {
+    if (gr_collections[request->scope.type].is_ordered && !has_final_ranks(request)) {
         ordered =
             request->scope.type == GR_TYPE_LIST ? gr_edit_pushes(node, d) : gr_edit_scores(node, d);
         request = &ordered;
@@ -159,7 +166,7 @@ enum gr_err gr_edit(struct gr_node *node, struct gr_decision *d, const struct gr
         return GR_OK;
     }
     if (read->value.type != GR_TYPE_NONE && read->value.type != request->scope.type)
-        return GR_ERR_WRONG_TYPE;
+        return request->verb == GR_VERB_POP && request->xx ? GR_OK : GR_ERR_WRONG_TYPE;
     if (request->verb == GR_VERB_INSERT)
         return insert(node, d, origin);
     struct gr_scope names =

@@ -31,6 +31,8 @@
 //       answer. A silent one may have returned since its last ping, and a hint may have overtaken another.
 //   execute-11  A merged write takes effect when this replica has it, because reads include the coordinator. If its sender
 //       asks, it is told so at once. The next command of a pipeline then need not wait for a sync.
+//   execute-12  A command that needs a majority waits for a prepared write of its key, as for a lock.
+//       Any other command passes it after failover_timeout, and then counts as one without a majority.
 //
 //   with a replica:  (ELECTING ->) READING -> (CHECKING ->) QUEUED -> (WRITING ->) (CONFIRMING ->) REPLYING
 //   if it is behind: READING -> QUEUED -> READING -> QUEUED -> ...
@@ -114,7 +116,7 @@ static bool judge_read(
     bool is_covered =
         gr_term_is_covered(node, term, read->agreed) || !GR_RULE(node, STRICT_READS_BEHIND);
     bool has_owners = read->owners >= gr_task_majority(node, task);
-    read->has_majority = has_owners && is_covered;
+    read->has_majority = has_owners && is_covered && !task->has_passed;
     read->is_confirmed = (task->command.kind == GR_COMMAND_LOCK || !gr_task_only_adds(task)) &&
                          read->has_majority && !task->replicas_differ &&
                          gr_term_is_confirmed_by(node, term, read->confirmations + 1, false) &&
@@ -133,7 +135,7 @@ static enum gr_turn take_ordinary_turn(struct gr_node *node, struct gr_task *tas
     struct gr_keyop *op = turn->op;
     const struct gr_record *read = GR_RULE(node, COMMAND_UNREAD) ? &task->read.record : filled;
     const struct gr_record *own = GR_RULE(node, OWN_REPLICA_IGNORED) ? filled : read;
-    if (task->read.is_carried && gr_task_may_remove(task))
+    if (task->read.is_carried && gr_task_may_repeat(task))
         task->replicas_differ |= gr_folder_differs(own, read);
     turn->seen = gr_task_state(node, task, op, own, read);
     bool complete = gr_task_has_values(task, &turn->seen);
@@ -181,6 +183,26 @@ static enum gr_turn take_strict_turn(struct gr_node *node, struct gr_task *task,
     return GR_TURN_DONE;
 }
 
+// execute-12, strict_flush-2. True: the task is queued again, or will be.
+static bool awaits_prepared(struct gr_node *node, struct gr_task *task, const struct gr_keyop *op)
+{
+    enum { PAUSE_MS = 10 };
+    const struct gr_command *command = &task->command;
+    bool is_flush = command->peeks && command->kind == GR_COMMAND_RUN;
+    const struct gr_term *term = is_flush ? gr_task_term(node, task) : NULL;
+    if (term != NULL ? !gr_commits_were_prepared(term, task->call.begun)
+                     : op->latch->prepared == NULL)
+        return false;
+    if (!command->is_conditional) {
+        gr_probe(&node->probes, GR_PROBE_PREPARED_PASSED);
+        task->has_passed = true;
+    } else {
+        task->state = GR_TASK_PAUSED;
+        gr_task_set_timer(node, task, gr_span_ms(PAUSE_MS));
+    }
+    return command->is_conditional;
+}
+
 static enum gr_turn on_turn(
     struct gr_node *node, struct gr_keyop *op, const struct gr_record *filled)
 {
@@ -195,6 +217,8 @@ static enum gr_turn on_turn(
     }
     if (task->command.kind == GR_COMMAND_COMMIT)
         return commit(node, task, turn.term, op) ? GR_TURN_WRITES : GR_TURN_DONE;
+    if (awaits_prepared(node, task, op))
+        return GR_TURN_DONE;
     return (gr_task_is_strict(task) ? take_strict_turn : take_ordinary_turn)(
         node, task, &turn, filled);
 }
@@ -205,7 +229,7 @@ static enum gr_turn on_lock_turn(
 {
     (void)filled;
     struct gr_task *task = queued_task(node, op);
-    if (task == NULL || !gr_task_take_lock(node, task, op))
+    if (task == NULL || awaits_prepared(node, task, op) || !gr_task_take_lock(node, task, op))
         return GR_TURN_DONE;
     task->is_behind = !task->command.local;
     start_read(node, task, task->is_behind ? LARGE : AS_NAMED);
@@ -400,7 +424,9 @@ static void start_reading(
     struct gr_node *node, struct gr_task *task, struct gr_term *term, const struct gr_record *sent)
 {
     task->term = term != NULL ? gr_term_id(term) : 0;
-    if (gr_task_is_strict(task)) {
+    if (task->command.kind == GR_COMMAND_RESOLVE) {
+        gr_task_resolve(node, task, term);
+    } else if (gr_task_is_strict(task)) {
         task->read = (struct gr_task_read){.combined = GR_COMBINED_OWN, .has_majority = true};
         enqueue(node, task);
     } else if (sent != NULL && may_use_sent(node, task, term)) {
@@ -443,8 +469,8 @@ void gr_execute_on_claimed(
 
 static struct gr_term *serving_term(struct gr_node *node, const struct gr_task *task)
 {
-    return gr_term_serving(
-        node, task->partition, gr_task_use(node, task), task->command.has_others);
+    bool has_begun = task->command.has_others || task->command.kind == GR_COMMAND_RESOLVE;
+    return gr_term_serving(node, task->partition, gr_task_use(node, task), has_begun);
 }
 
 static void on_elected(struct gr_node *node, struct gr_strict_wait *wait, enum gr_err err)
@@ -507,6 +533,10 @@ void gr_execute_timer(struct gr_node *node, struct gr_call *call)
         gr_task_refuse(node, task, GR_ERR_STRICT_QUORUM);
     else if (task->state == GR_TASK_GATHERING)
         gr_task_refuse_parts(node, task, GR_ERR_RESTART);
+    else if (task->state == GR_TASK_PAUSED && gr_instant_reached(node->now, call->deadline))
+        gr_task_refuse(node, task, GR_ERR_KEY_LOCKED);
+    else if (task->state == GR_TASK_PAUSED)
+        enqueue(node, task);
     else if (task->state != GR_TASK_QUEUED)
         gr_task_reply_timer(node, task);
     else if (gr_instant_reached(node->now, call->deadline) && keeps_waiting(node, task))

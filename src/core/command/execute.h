@@ -14,6 +14,7 @@ enum gr_task_state {
     GR_TASK_READING,    // at quorum R
     GR_TASK_CHECKING,   // term-8: it waits for a round, at most for failover_timeout
     GR_TASK_QUEUED,     // for the key's latch and lock
+    GR_TASK_PAUSED,     // execute-12
     GR_TASK_GATHERING,  // A part of a commit waits for the others.
     GR_TASK_WRITING,    // Its put is in flight.
     GR_TASK_CONFIRMING, // It waits for a round, or for its agreed write.
@@ -49,6 +50,7 @@ struct gr_task {
     bool awaits_owners;   // execute-10: `result` is the refusal
     bool has_taken_lock;  // which ends if the task fails
     bool waits_for_key;   // A strict read must delete its key (execute-8).
+    bool has_passed;      // a prepared write (execute-12)
     struct gr_task_read read;
     struct gr_result result;     // the reply, if the write succeeds
     struct gr_time_use time_use; // of that reply
@@ -85,6 +87,12 @@ static inline bool gr_task_is_strict(const struct gr_task *task)
 static inline bool gr_task_is_confirmed(const struct gr_task *task)
 {
     return task->command.mode >= GR_MODE_AGREED;
+}
+
+// It is the part of a commit that writes a prepared key.
+static inline bool gr_command_applies(const struct gr_command *command)
+{
+    return command->commit != NULL && command->step == GR_STEP_APPLY;
 }
 
 static inline void gr_task_set_timer(struct gr_node *node, struct gr_task *task, struct gr_span in)
@@ -160,6 +168,9 @@ void gr_task_gather(struct gr_node *node, struct gr_task *part);
 // Refuses all parts that have arrived with this one.
 void gr_task_refuse_parts(struct gr_node *node, struct gr_task *part, enum gr_err err);
 
+// Executes a GR_COMMAND_RESOLVE.
+void gr_task_resolve(struct gr_node *node, struct gr_task *task, struct gr_term *term);
+
 // ---- claim.c -----------------------------------------------------------------------------------
 
 // claim-1. The task runs under claims from now on. True: it needs none of its own.
@@ -204,7 +215,7 @@ uint8_t gr_task_majority(const struct gr_node *node, const struct gr_task *task)
 // ---- execute_state.c ---------------------------------------------------------------------------
 
 // decide-7. Any step of a transaction may be a removal.
-bool gr_task_may_remove(const struct gr_task *task);
+bool gr_task_may_repeat(const struct gr_task *task);
 // decide-4.
 // It is a TTL update, and the value is not in the cache.
 bool gr_task_is_cold(struct gr_node *node, const struct gr_task *task);

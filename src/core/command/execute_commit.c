@@ -1,6 +1,6 @@
 // Collects the parts of a commit at their coordinator, and puts their writes into one proposal.
 //
-// The rules are those of commit_parts.c.
+// It also takes the steps of a commit across partitions. The rules are those of commit_parts.c and commit_atomic.c.
 //
 // Owns: node->gathering. The list of the parts is in the arena of the first to arrive.
 #include "core/command/execute.h"
@@ -42,6 +42,7 @@ static enum gr_err check(
         struct gr_record *draft = &part->command.draft;
         if (term == NULL || gr_task_has_lost_lock(node, part) ||
             gr_latch_find(node, key)->is_agreeing ||
+            (gr_latch_find(node, key)->prepared != NULL && !gr_record_empty(draft)) ||
             !gr_kept_value_restore(
                 gr_locks_find(node, key, &part->owner), &part->call.arena, draft))
             return GR_ERR_RESTART;
@@ -54,7 +55,48 @@ static enum gr_err check(
         adds |= gr_term_adds(node, draft);
         *ret_weight += gr_strict_weight(key, draft);
     }
+    const struct gr_command *command = &part_of(all->first)->command;
+    bool records = command->commit != NULL && command->step == GR_STEP_RECORD;
+    if (records && (*ret_weight == 0 || !gr_commits_have_room(term)))
+        return *ret_weight == 0 ? GR_ERR_INVALID : GR_ERR_BUSY;
     return *ret_weight == 0 ? GR_OK : gr_task_may_propose(node, term, *ret_weight, adds);
+}
+
+// commit_atomic-1. Gives the parts their prepared drafts. Another node may have resolved the commit.
+static enum gr_err take_prepared(
+    struct gr_node *node, const struct gr_list *all, struct gr_term *term)
+{
+    const struct gr_commit *prepared =
+        term != NULL ? gr_commits_prepared(term, part_of(all->first)->command.commit->id) : NULL;
+    if (prepared == NULL || prepared->write_count != all->count)
+        return GR_ERR_RESTART;
+    const struct gr_prepared_write *write = prepared->write;
+    for (struct gr_task *part = part_of(all->first); part != NULL;
+        part = part_of(part->link.after), write++) {
+        if (!gr_key_equal(&write->key, gr_task_key(part)) || gr_task_has_lost_lock(node, part))
+            return GR_ERR_RESTART;
+        part->command.draft = write->draft;
+    }
+    return GR_OK;
+}
+
+// commit_atomic-1. The parts then write nothing.
+static void prepare(struct gr_node *node, const struct gr_list *all, struct gr_term *term)
+{
+    struct gr_commit commit = *part_of(all->first)->command.commit;
+    struct gr_prepared_write *write =
+        gr_arena_array(&node->scratch, struct gr_prepared_write, all->count);
+    commit.other_count = 0;
+    commit.write = write;
+    for (struct gr_task *part = part_of(all->first); part != NULL;
+        part = part_of(part->link.after)) {
+        struct gr_command *command = &part->command;
+        if (!gr_record_empty(&command->draft))
+            write[commit.write_count++] = (struct gr_prepared_write){
+                command->request.key, command->draft, command->request.id, command->follows};
+        command->draft = GR_RECORD_NOTHING;
+    }
+    gr_commits_prepare(node, term, &commit);
 }
 
 // execute_reply-2. The voters may have freed space since their last votes.
@@ -72,8 +114,11 @@ static void refuse_after_round(
 static void commit(struct gr_node *node, struct gr_commit_parts *parts)
 {
     struct gr_term *term = gr_task_term(node, parts->first);
-    size_t weight;
-    enum gr_err err = check(node, &parts->all, term, &weight);
+    const struct gr_command *first = &parts->first->command;
+    bool applies = gr_command_applies(first);
+    size_t weight = 0;
+    enum gr_err err =
+        applies ? take_prepared(node, &parts->all, term) : check(node, &parts->all, term, &weight);
     if (err == GR_ERR_NO_SPACE && !node->low_space) {
         refuse_after_round(node, parts, term);
         return;
@@ -82,8 +127,12 @@ static void commit(struct gr_node *node, struct gr_commit_parts *parts)
         gr_task_refuse_parts(node, parts->first, err);
         return;
     }
-    bool has_round = weight > 0 || parts->first->command.confirms; // commit_parts-4
+    bool prepares = weight > 0 && first->commit != NULL && first->step == GR_STEP_PREPARE;
+    bool writes = applies || (weight > 0 && !prepares);
+    bool has_round = writes || prepares || first->confirms; // commit_parts-4
     struct gr_list all = take_parts(node, parts);
+    if (prepares)
+        prepare(node, &all, term);
     struct gr_task *part;
     for (part = part_of(all.first); part != NULL; part = part_of(part->link.after)) {
         const struct gr_record *draft = &part->command.draft;
@@ -93,8 +142,12 @@ static void commit(struct gr_node *node, struct gr_commit_parts *parts)
         if (part->result.written)
             gr_task_propose(node, part, term, draft);
     }
+    if (applies)
+        gr_commits_note_applied(term, first->commit->id);
+    else if (writes && first->commit != NULL)
+        gr_commits_record(node, term, first->commit);
     for (part = part_of(all.first); part != NULL && has_round; part = part_of(part->link.after))
-        gr_task_confirm(node, part, term, weight > 0);
+        gr_task_confirm(node, part, term, writes);
     while ((part = part_of(gr_list_take(&all))) != NULL) {
         if (!part->command.keeps_lock) // Other commands may run now.
             gr_locks_release(node, gr_task_key(part), &part->owner);
@@ -125,6 +178,37 @@ void gr_task_gather(struct gr_node *node, struct gr_task *part)
         commit(node, part->parts);
     else
         gr_task_set_timer(node, part, part->call.timeout);
+}
+
+// resolve-1.
+void gr_task_resolve(struct gr_node *node, struct gr_task *task, struct gr_term *term)
+{
+    struct gr_commit_id id = task->command.commit->id;
+    enum gr_commit_step step = task->command.step;
+    const struct gr_commit *prepared = gr_commits_prepared(term, id);
+    task->result = (struct gr_result){.now = node->wall};
+    if (step == GR_STEP_APPLY && prepared != NULL) {
+        for (const struct gr_prepared_write *write = prepared->write;
+            write < prepared->write + prepared->write_count; write++)
+            (void)gr_term_write(node, term,
+                &(struct gr_proposal){.key = &write->key,
+                    .draft = &write->draft,
+                    .id = write->id,
+                    .follows = write->follows,
+                    .is_prepared = true});
+        gr_commits_note_applied(term, id);
+    } else if (step == GR_STEP_DISCARD) {
+        gr_commits_discard(node, term, id);
+    } else if (step >= GR_STEP_ASK) {
+        if (step == GR_STEP_REVOKE)
+            gr_locks_release_all(node, &task->owner);
+        task->result.integer =
+            gr_commits_outcome(term, id, gr_locks_exist(node, task->command.transaction));
+    }
+    if (step >= GR_STEP_ASK && task->result.integer == GR_COMMIT_OPEN)
+        gr_task_reply(node, task);
+    else
+        gr_task_confirm(node, task, term, false);
 }
 
 void gr_execute_deinit(struct gr_node *node)

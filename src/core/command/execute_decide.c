@@ -5,6 +5,7 @@
 // Owns: nothing. A grant that must wait is in the task's arena.
 #include "core/command/execute.h"
 #include "core/data/pages.h"
+#include "core/replica/waiters.h"
 
 // ---- expiry (execute-8) ------------------------------------------------------------------------
 
@@ -108,12 +109,15 @@ static void decide(struct gr_node *node, const struct gr_task *task,
         .seen = &turn->seen,
         .now = node->wall,
         .pen = turn->pen,
-        .replicas_differ = task->replicas_differ && gr_task_may_remove(task),
+        .replicas_differ = task->replicas_differ && gr_task_may_repeat(task),
         .lacks_owners = task->read.lacks_owners,
         .is_ownerless = task->read.is_ownerless,
         .is_blind = task->read.is_ownerless && !gr_record_replaces_key(&turn->seen),
         .dot = gr_draft_dot(1),
         .share = gr_draft_share_dot(turn->pen.actor, 1)};
+    if (ret->request->verb == GR_VERB_RAISE && turn->op != NULL &&
+        turn->op->latch->pending.count > 0)
+        ret->replicas_differ = false; // The reply follows those writes (lock-4).
     if (ret->request->verb == GR_VERB_MARK && turn->op != NULL) {
         gr_changes_watch(node, gr_task_key(task));
         ret->version = version_of(node, task, turn);
@@ -121,6 +125,8 @@ static void decide(struct gr_node *node, const struct gr_task *task,
     (gr_task_is_strict(task) ? gr_strict_decide : gr_decide)(node, ret);
     if (task->read.is_degraded || task->read.is_ownerless)
         gr_degraded_check(node, ret);
+    if (ret->request->verb == GR_VERB_AWAIT && ret->result.integer == 0 && turn->op != NULL)
+        gr_waiters_add(node, gr_task_key(task), gr_asker_member(node, &task->call.asker));
     if (task->command.peeks) // strict_flush-2
         ret->result.integer = (int64_t)gr_term_settled(turn->term);
     if (ret->request->verb != GR_VERB_ADD || !ret->result.written || !gr_task_is_confirmed(task))

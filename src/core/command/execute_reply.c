@@ -187,16 +187,16 @@ bool gr_task_merge(struct gr_node *node, struct gr_task *task, struct gr_term *t
 
 // ---- agreed writes -----------------------------------------------------------------------------
 
-// execute_reply-4. Any majority of the owners meets the quorums, and is on enough hosts (put_spread-1).
-static bool majority_suffices(
-    const struct gr_node *node, const struct gr_task *task, uint8_t majority)
+// execute_reply-4, put_spread-1.
+bool gr_majority_suffices(
+    const struct gr_node *node, const struct gr_command *command, uint8_t majority)
 {
-    const struct gr_request *request = &task->command.request;
+    const struct gr_request *request = &command->request;
     const struct gr_ring *ring = node->ring;
     uint8_t hosts = 0;
-    if (gr_task_is_strict(task))
+    if (command->mode == GR_MODE_STRICT)
         return true;
-    const uint16_t *owner = gr_ring_owners(ring, task->partition);
+    const uint16_t *owner = gr_ring_owners(ring, gr_ring_partition(ring, request->key.slot));
     for (uint8_t i = 0; i < ring->n && ring->shares_hosts; i++) {
         uint8_t k = 0;
         while (ring->member[owner[k]].host_head != ring->member[owner[i]].host_head)
@@ -220,12 +220,15 @@ void gr_task_propose(
 {
     const struct gr_command *command = &task->command;
     struct gr_asker later = gr_task_asker(node, task);
-    bool needs_put = task->result.written && !majority_suffices(node, task, node->ring->n / 2 + 1);
+    bool needs_put =
+        task->result.written && !gr_majority_suffices(node, &task->command, node->ring->n / 2 + 1);
     struct gr_strict_write write = gr_term_write(node, term,
         &(struct gr_proposal){.key = gr_task_key(task),
             .draft = draft,
             .id = task->result.written ? command->request.id : (struct gr_request_id){0},
             .follows = command->follows,
+            .is_part = command->kind == GR_COMMAND_COMMIT,
+            .is_prepared = gr_command_applies(command),
             .later = task->result.written && !needs_put ? &later : NULL});
     task->is_agreed = true;
     if (command->is_put) // strict_request-4
@@ -279,7 +282,7 @@ static void on_confirmed(struct gr_node *node, struct gr_strict_wait *wait, enum
         return;
     }
     if (task->is_agreed && result->written &&
-        !majority_suffices(node, task, task->majority)) { // N has shrunk.
+        !gr_majority_suffices(node, &task->command, task->majority)) { // N has shrunk.
         report_unknown(node, task);
         return;
     }
@@ -300,7 +303,10 @@ void gr_task_confirm(struct gr_node *node, struct gr_task *task, struct gr_term 
     task->majority = node->ring->n / 2 + 1;
     task->wait.done = on_confirmed;
     gr_task_set_timer(node, task, patience);
-    gr_term_await(node, term, &task->wait, writes);
+    if (task->command.commit != NULL && !writes)
+        gr_term_await_proposal(node, term, &task->wait);
+    else
+        gr_term_await(node, term, &task->wait, writes);
 }
 
 // execute_reply-4. A write settles with a majority of the owners that it was sent to, even if N grows again.

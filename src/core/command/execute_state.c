@@ -81,9 +81,9 @@ bool gr_task_has_values(const struct gr_task *task, const struct gr_record *seen
                                       : gr_record_complete(seen);
 }
 
-bool gr_task_may_remove(const struct gr_task *task)
+bool gr_task_may_repeat(const struct gr_task *task)
 {
-    return task->command.kind == GR_COMMAND_LOCK || gr_decide_removes(&task->command.request);
+    return task->command.kind == GR_COMMAND_LOCK || gr_decide_repeats(&task->command.request);
 }
 
 bool gr_task_is_cold(struct gr_node *node, const struct gr_task *task)
@@ -110,7 +110,7 @@ struct gr_get_options gr_task_read_options(struct gr_node *node, const struct gr
         .scope = gr_command_scope(command),
         .coordinates = !command->local,
         .takes_part = command->local,
-        .compares = gr_task_may_remove(task),
+        .compares = gr_task_may_repeat(task),
         .needs_digest = command->kind == GR_COMMAND_LOCK && command->has_lock,
         .is_behind = task->is_behind,
         .is_locked = task->is_behind || command->has_lock || command->local,

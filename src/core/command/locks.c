@@ -147,6 +147,12 @@ void gr_locks_release_all(struct gr_node *node, const struct gr_lock_owner *owne
         release(node, GR_CONTAINER(holder->locks.first, struct gr_lock, link));
 }
 
+bool gr_locks_exist(const struct gr_node *node, uint64_t transaction)
+{
+    return gr_map_first(&node->lock_holders,
+               hash_of(&(struct gr_lock_owner){.transaction = transaction})) != NULL;
+}
+
 void gr_locks_on_unreachable(struct gr_node *node, struct gr_call *call, uint16_t peer)
 {
     const struct holder *holder = (const struct holder *)call;

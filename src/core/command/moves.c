@@ -75,6 +75,7 @@ static void end_unit(struct gr_transaction_moves *own)
     for (; !is_move(own) && own->unit_keys > 0; own->unit_keys--)
         drop(&own->keys, own->keys.last, &own->bytes);
     own->has_move |= is_move(own);
+    own->had_several |= own->has_several;
     own->unit_keys = own->roles = 0;
     own->has_several = false;
 }
@@ -140,6 +141,7 @@ void gr_moves_on_end(struct gr_node *node, struct gr_transaction *tx)
     struct gr_moves *moves = &node->moves;
     struct gr_transaction_moves *own = &tx->moves;
     end_unit(own);
+    moves->commits += own->had_several && tx->wrote;
     while (own->keys.first != NULL && !own->is_writing)
         drop(&own->keys, own->keys.first, &own->bytes);
     if (!own->is_writing)
@@ -207,6 +209,8 @@ void gr_moves_request(
         .has_gap = request->cursor > moves->end || moves->end - request->cursor > moves->log.count,
         .newest = node->ids,
         .oldest = oldest_with_changes(node),
+        .commits = moves->commits,
+        .prepared_ms = gr_resolve_oldest_ms(node),
         .heard_ms = age_ms(node, moves->heard_since),
         .moved_ms = moved_ms};
     for (uint64_t at = moves->end; !view.has_gap && at > request->cursor; at--) { // moves-3

@@ -301,7 +301,7 @@ static bool send_command(struct gr_node *node, struct route *route)
     uint32_t partition = route->partition;
     struct gr_record own;
     struct gr_scope scope = gr_command_scope(command);
-    if (command->kind != GR_COMMAND_COMMIT && command->request.r == 2 &&
+    if (command->kind < GR_COMMAND_COMMIT && command->request.r == 2 &&
         command->mode != GR_MODE_STRICT && !gr_unverified(node, partition) &&
         gr_replica_glance(node, &message.key, &scope, true, &own)) { // route-6
         command->replica = &own;
@@ -366,7 +366,7 @@ uint64_t gr_route_start(struct gr_node *node, const struct gr_asker *asker,
         err = GR_ERR_LIMIT_BUCKET;
     else if (key->key.size == 0 || key->key.size > GR_KEY_BYTES_MAX)
         err = GR_ERR_LIMIT_KEY;
-    else if (command->kind != GR_COMMAND_COMMIT &&
+    else if (command->kind < GR_COMMAND_COMMIT &&
              node->memory + gr_command_bytes(command) > node->config.memory_max)
         err = GR_ERR_BUSY;
     if (err != GR_OK) {
@@ -509,7 +509,7 @@ void gr_route_on_result(
 static bool may_have_written(const struct route *route)
 {
     const struct gr_command *command = &route->command;
-    bool writes = command->kind == GR_COMMAND_RUN ? command->request.verb != GR_VERB_MARK
+    bool writes = command->kind == GR_COMMAND_RUN ? !gr_verb_only_reads(command->request.verb)
                                                   : !gr_record_empty(&command->draft);
     return route->state == SENT && writes;
 }

@@ -8,6 +8,8 @@
 //   solo-3  An agreed write keeps its key for a whole round (delivery-3). Once three conditional commands on a key
 //       overlap, the next ones therefore share a group. If that is dissolved, each goes to the coordinator alone.
 //       A command dissolves it if its relative TTL is outdated by the wait (doubted.c).
+//   solo-4  A pop that a majority agrees on is always a transaction. Its elements are then here before the commit, and
+//       its record makes the outcome certain through a failover (commit_parts-7).
 //
 //   STEPS -a pop has more-> STEPS -> ENDS -> answered
 //     ^-------------restart-----------'
@@ -31,9 +33,26 @@ struct solo {
     bool is_grouped; // solo-3
 };
 
+static uint64_t start(struct gr_node *node, const struct gr_asker *asker,
+    const struct gr_request *request, bool is_grouped);
+
+// solo-4. A transaction has no deadline.
+bool gr_solo_is_needed(
+    const struct gr_node *node, const struct gr_asker *asker, const struct gr_request *request)
+{
+    if (!gr_node_uses_terms(node)) // Its coordinator may not know the verb.
+        return request->verb >= GR_VERB_AWAIT;
+    return gr_request_takes_elements(request) && !asker->timed &&
+           gr_node_has_room(node, gr_request_bytes(request)) &&
+           gr_mode_of(node, &(struct gr_command){.request = *request}) >= GR_MODE_AGREED;
+}
+
+// Returns the id of its call.
 static uint64_t route_alone(
     struct gr_node *node, const struct gr_asker *asker, const struct gr_request *request)
 {
+    if (gr_solo_is_needed(node, asker, request))
+        return start(node, asker, request, false);
     struct gr_command command = {.kind = GR_COMMAND_RUN, .request = *request};
     command.request.id = gr_node_request_id(node, request->id);
     return gr_route_start(node, asker, &command, GR_ROUTE_ANY, gr_solo_start);
@@ -150,7 +169,7 @@ const struct gr_request *gr_solo_next(const struct gr_call *call, struct gr_aske
     return &((const struct solo *)call)->next;
 }
 
-static void start(struct gr_node *node, const struct gr_asker *asker,
+static uint64_t start(struct gr_node *node, const struct gr_asker *asker,
     const struct gr_request *request, bool is_grouped)
 {
     struct solo *solo =
@@ -159,13 +178,14 @@ static void start(struct gr_node *node, const struct gr_asker *asker,
     solo->is_grouped = is_grouped;
     gr_call_account(node, &solo->call);
     begin_attempt(node, solo);
+    return solo->call.id;
 }
 
 void gr_solo_start(
     struct gr_node *node, const struct gr_asker *asker, const struct gr_request *request)
 {
     gr_probe(&node->probes, GR_PROBE_COMMAND_SOLO);
-    start(node, asker, request, false);
+    (void)start(node, asker, request, false);
 }
 
 // solo-3. A group has the bucket's quorums and no deadline.
@@ -185,13 +205,14 @@ void gr_solo_route(
     struct gr_key_usage *usage =
         may_share(node, asker, request) ? gr_usage_count(node, &request->key) : NULL;
     if (usage != NULL) {
-        bool overlaps = gr_call_find(node, GR_CALL_ROUTE, usage->command) != NULL;
+        bool overlaps = gr_call_find(node, GR_CALL_ROUTE, usage->command) != NULL ||
+                        gr_call_find(node, GR_CALL_SOLO, usage->command) != NULL;
         usage->overlaps = overlaps ? (uint8_t)GR_MIN(usage->overlaps + 1, OVERLAPS_MIN) : 0;
         if (usage->overlaps == OVERLAPS_MIN)
             gr_usage_note_contention(node, usage);
         if (!gr_instant_reached(node->now, usage->contended_until) &&
             gr_instant_reached(node->now, usage->groups_from)) {
-            start(node, asker, request, true);
+            (void)start(node, asker, request, true);
             return;
         }
     }

@@ -3,7 +3,8 @@
 //   strict_flush-1  Commands delete every key that a pattern selects, also if the pattern is off or the key has
 //       expired. A majority of the replicas lists those keys, and has every write that a client has seen (term-3).
 //   strict_flush-2  The flush watermarks follow, for the other keys. Of the agreed dots they contain only those
-//       that were settled before the keys were listed (flush-5). No strict key still has one of them.
+//       that were settled before the keys were listed (flush-5). No strict key still has one of them. The coordinator first
+//       waits for the writes that are prepared by then, so that their keys are listed.
 //   strict_flush-3  It is refused while a pattern is closed, and fails if the patterns change meanwhile.
 //
 //   ask each coordinator what is settled; for each bucket: a page of keys -> its deletes -> the next page; then the watermarks

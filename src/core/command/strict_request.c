@@ -3,8 +3,9 @@
 //   strict_request-1  Every read and write is a command at the coordinator. Quorums and freshness are ignored.
 //       A put acts like a SET or a delete of a string.
 //   strict_request-2  A read asks for the key's state like a lock request, and takes no lock. It shows that state at
-//       the coordinator's time (execute-8). It waits neither for locks nor for the writes of its key, because nobody has seen
-//       a write that the coordinator's replica lacks (term-1, term-3).
+//       the coordinator's time (execute-8). It does not wait for the write of a single command, because nobody has seen
+//       a write that the coordinator's replica lacks (term-1, term-3). It waits for a transaction that may write, whose
+//       place in the order its other partitions may already show.
 //   strict_request-3  Writes of closed keys are refused.
 //   strict_request-4  A put keeps its context (strict_decide-3). The integer of its result is the number of its write,
 //       which makes the next context.
@@ -109,7 +110,7 @@ bool gr_strict_request_start(struct gr_node *node, const struct gr_asker *asker,
     struct gr_request *request = &command.request;
     gr_strict_adapt(node, request);
     if (state == GR_PATTERN_CLOSED) { // strict_request-3
-        if (request->op == GR_OP_UPDATE && request->verb == GR_VERB_MARK)
+        if (request->op == GR_OP_UPDATE && gr_verb_only_reads(request->verb))
             return false;
         gr_asker_refuse(node, asker, GR_ERR_STRICT_CLOSED);
     } else if (request->run.size > 1) { // run-4
@@ -119,7 +120,10 @@ bool gr_strict_request_start(struct gr_node *node, const struct gr_asker *asker,
     } else {
         request->id = gr_node_request_id(node, request->id);
         node->stats.puts++;
-        gr_route_start(node, asker, &command, GR_ROUTE_ANY, if_paged);
+        if (gr_solo_is_needed(node, asker, request))
+            if_paged(node, asker, request);
+        else
+            gr_route_start(node, asker, &command, GR_ROUTE_ANY, if_paged);
     }
     return true;
 }

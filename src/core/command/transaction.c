@@ -259,10 +259,12 @@ static bool clears(const struct gr_decision *decision)
 }
 
 // group-4.
-static bool suits_group(const struct gr_transaction *tx, const struct gr_decision *decision)
+static bool suits_group(const struct gr_transaction *tx, const struct gr_used_key *key,
+    const struct gr_decision *decision)
 {
-    return tx->units == 0 || (decision->excess == GR_OK && decision->result.err != GR_ERR_PAGED &&
-                                 !decision->request->last);
+    return tx->units == 0 ||
+           (decision->excess == GR_OK && decision->result.err != GR_ERR_PAGED &&
+               (!decision->request->last || (key->has_majority && tx->class.is_conditional)));
 }
 
 static void finish_step(struct gr_node *node, struct gr_transaction *tx, struct gr_used_key *key,
@@ -325,7 +327,7 @@ static enum progress run(struct gr_node *node, struct gr_transaction *tx, struct
         .share = gr_draft_share_dot(key->pen.actor, key->copy.shares + 1),
         .version = key->version,
         .conditional = key->was_read,
-        .replicas_differ = key->replicas_differ && gr_decide_removes(request),
+        .replicas_differ = key->replicas_differ && gr_decide_repeats(request),
         .defers_limit = true};
     gr_transaction_describe_read(key, &decision);
     (key->mode == GR_MODE_STRICT ? gr_strict_decide : gr_decide)(node, &decision);
@@ -334,7 +336,7 @@ static enum progress run(struct gr_node *node, struct gr_transaction *tx, struct
         restart_strictly(tx);
         return WAITS;
     }
-    if (!suits_group(tx, &decision)) {
+    if (!suits_group(tx, key, &decision)) {
         gr_transaction_restart_alone(node, tx);
         return WAITS;
     }

@@ -128,6 +128,8 @@ struct gr_used_key {
     bool confirms;                 // commit_parts-4: for its partition
     bool only_confirms;            // The writes of that partition follow later.
     bool follows;                  // commit_parts-2
+    bool prepares;                 // commit_atomic-1: it is the first of such a circle
+    bool is_prepared;              // Its draft has been sent, and is yet to be applied.
     uint8_t bytes[];
 };
 
@@ -146,6 +148,17 @@ enum gr_round_phase {
     GR_PHASE_CONFIRMS, // commit_parts-4
     GR_PHASE_WRITES,
     GR_PHASE_WRITES_LAST, // commit-6: the other keys are written
+    GR_PHASE_APPLIES,     // commit_atomic-1
+};
+
+// The present round, if it has a commit record (commit_atomic.c).
+struct gr_atomic {
+    struct gr_commit commit;
+    uint16_t coordinator; // of the primary
+    bool is_on;
+    bool is_decided; // The primary has agreed.
+    bool is_unclear; // A write has failed, but may take effect.
+    bool is_whole;   // Also without a record: all writes of the transaction share one outcome.
 };
 
 // What moves.c knows of a transaction.
@@ -153,8 +166,9 @@ struct gr_transaction_moves {
     struct gr_list keys; // of struct gr_moved_key, while the node logs moves
     size_t bytes;        // of those
     bool has_changes, has_overflowed;
-    bool has_move;   // in an earlier unit
-    bool is_writing; // it counts in node->moves.writing
+    bool has_move;    // in an earlier unit
+    bool had_several; // likewise
+    bool is_writing;  // it counts in node->moves.writing
     // The current unit.
     uint8_t unit, roles;
     bool has_several;   // keys with a role
@@ -166,6 +180,7 @@ struct gr_transaction_moves {
 struct gr_unit_class {
     uint8_t number;
     bool has_read;
+    uint64_t term;                     // of its latest key
     uint32_t changes;                  // apart from TTL updates
     const struct gr_used_key *changed; // the key of the latest change. It is only compared.
 };
@@ -174,6 +189,8 @@ struct gr_transaction_class {
     struct gr_unit_class unit;
     bool is_conditional, is_agreed;
     bool lacks_majority; // A step has used such a key.
+    bool spans;          // A unit has used several partitions.
+    bool has_popped;     // A step has taken elements for its client.
 };
 
 struct gr_transaction {
@@ -206,6 +223,7 @@ struct gr_transaction {
     // commit.c
     enum gr_round round; // in progress
     enum gr_round_phase phase;
+    struct gr_atomic atomic;
     bool paced;
     bool lost;                    // a lock of an unchanged key was lost
     uint8_t primaries;            // the fewest owners that have acknowledged one of its writes
@@ -335,6 +353,16 @@ bool gr_commit_go_on(struct gr_node *node, struct gr_transaction *tx);
 // commit-8. The commit is indeterminate.
 struct gr_unit_outcomes gr_commit_outcomes(
     const struct gr_node *node, const struct gr_transaction *tx);
+
+// ---- commit_atomic.c --------------------------------------------------------------------------
+
+// Adds the present step to the command for a part.
+void gr_atomic_mark(
+    const struct gr_transaction *tx, struct gr_used_key *key, struct gr_command *command);
+// The result of a changed key. False: its write has succeeded.
+bool gr_atomic_takes_result(struct gr_transaction *tx, const struct gr_result *result);
+// Nothing is in flight, and the present step has no further keys. True: another step follows at once.
+bool gr_atomic_go_on(struct gr_node *node, struct gr_transaction *tx);
 
 // ---- doubted.c --------------------------------------------------------------------------------
 

@@ -2,8 +2,7 @@
 #ifndef GR_CORE_DATA_BALLOT_H
 #define GR_CORE_DATA_BALLOT_H
 
-#include "core/data/record.h"
-#include "core/data/ring.h"
+#include "core/data/commit.h"
 
 // Strict write number n of a partition has the dot (GR_STRICT_ACTOR, n). The horizon never reaches it.
 #define GR_STRICT_ACTOR ((struct gr_actor){1, UINT64_MAX})
@@ -78,7 +77,11 @@ struct gr_strict_state {
     // The writes that a majority of the replicas may lack, by number. They are borrowed.
     const struct gr_strict_write *pending;
     uint32_t pending_count;
-    bool is_restarting; // restart-6
+    // Prepared writes and commit records, in the order of their arrival. They are borrowed.
+    const struct gr_commit *commit;
+    uint32_t commit_count;
+    gr_hybrid forgotten; // commits-4
+    bool is_restarting;  // restart-6
 };
 
 static inline bool gr_strict_state_is_later(

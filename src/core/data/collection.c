@@ -16,15 +16,13 @@ const struct gr_collection gr_collections[GR_TYPE_COUNT] = {
         .has_values = false},
     [GR_TYPE_ZSET] = {"zset", "member", GR_ELEMENTS_MAX, GR_COLLECTION_BYTES_MAX,
         .has_values = true, .is_ordered = true, .is_counted = true},
-    [GR_TYPE_LIST] = {"list", "element", GR_WRITE_ELEMENTS, GR_WRITE_BYTES, .has_values = true,
-        .is_ordered = true},
+    [GR_TYPE_LIST] = {"list", "element", GR_ELEMENTS_MAX, GR_COLLECTION_BYTES_MAX,
+        .has_values = true, .is_ordered = true},
 };
 
 enum gr_err gr_collection_fits(enum gr_type type, uint64_t elements, uint64_t bytes)
 {
     const struct gr_collection *kind = &gr_collections[type];
     gr_assert(kind->elements_max > 0);
-    if (elements <= kind->elements_max && bytes <= kind->bytes_max)
-        return GR_OK;
-    return kind->elements_max == GR_ELEMENTS_MAX ? GR_ERR_LIMIT_PAGED : GR_ERR_LIMIT_LIST;
+    return elements <= kind->elements_max && bytes <= kind->bytes_max ? GR_OK : GR_ERR_LIMIT_PAGED;
 }

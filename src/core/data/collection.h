@@ -32,7 +32,7 @@ static inline bool gr_type_has_rows(unsigned type)
 [[nodiscard]] enum gr_err gr_collection_fits(enum gr_type type, uint64_t elements, uint64_t bytes);
 static inline bool gr_collection_is_limit(enum gr_err err)
 {
-    return err == GR_ERR_LIMIT_PAGED || err == GR_ERR_LIMIT_LIST;
+    return err == GR_ERR_LIMIT_PAGED;
 }
 
 #endif

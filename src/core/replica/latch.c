@@ -55,7 +55,7 @@ static bool is_needed(const struct gr_latch *latch)
 {
     return latch->holder != NULL || latch->queue.count > 0 || latch->readers > 0 ||
            gr_latch_is_taken(latch) || latch->blocked.count > 0 || latch->pending.count > 0 ||
-           latch->in_gate.in;
+           latch->in_gate.in || latch->prepared != NULL;
 }
 
 struct gr_latch *gr_latch_find(struct gr_node *node, const struct gr_key *key)

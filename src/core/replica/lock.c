@@ -48,8 +48,9 @@ static bool must_wait(const struct gr_node *node, const struct gr_keyop *op)
 {
     const struct gr_latch *latch = op->latch;
     const struct gr_lock *lock = latch->lock;
-    if (op->passes_locks)
-        return false;
+    if (op->passes_locks) // strict_request-2
+        return latch->is_committing || (latch->prepared != NULL && latch->is_agreeing) ||
+               (lock != NULL && !lock->only_reads);
     bool is_written = latch->is_agreeing || latch->reservations.count > 0; // delivery-3, gate-1
     if (op->to != NULL && op->to->turn != NULL)
         return lock != NULL && is_owned(lock, &op->owner)

@@ -22,11 +22,13 @@ struct gr_latch {
     const struct gr_keyop *bounder; // This pass, if any, may complete the bound (write-5).
     bool is_hidden;                 // A write is being applied in steps (pending_write-1).
     bool is_agreeing;               // An agreed write has not been applied yet (delivery-3).
-    struct gr_list waiting;         // These readers wait while the key is hidden.
-    uint64_t version;               // This counts writes, so a read can tell that its key changed.
-    struct gr_lock *lock;           // This is NULL if the key is not locked.
-    struct gr_list blocked;         // These writers wait for the lock.
-    struct gr_list pending;         // This lists each gr_pending in the order of execution.
+    bool is_committing;             // That write is a transaction's (strict_request-2).
+    const struct gr_prepared_write *prepared; // It has not been applied yet (commits-2), or NULL.
+    struct gr_list waiting;                   // These readers wait while the key is hidden.
+    uint64_t version;       // This counts writes, so a read can tell that its key changed.
+    struct gr_lock *lock;   // This is NULL if the key is not locked.
+    struct gr_list blocked; // These writers wait for the lock.
+    struct gr_list pending; // This lists each gr_pending in the order of execution.
     // The remaining fields belong to gate.c.
     struct gr_list reservations;
     struct gr_list reads, dots;  // These plain reads and requests for a dot wait.

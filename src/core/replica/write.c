@@ -22,6 +22,7 @@
 #include "base/hash.h"
 #include "core/data/row_layout.h"
 #include "core/replica/replica.h"
+#include "core/replica/waiters.h"
 
 // ---- the expiry index ------------------------------------------------------------------------
 
@@ -395,6 +396,8 @@ void gr_write_emit(struct gr_node *node, struct gr_keyop *op, const struct gr_re
     op->latch->version++;
     if (changes_value(op, before, after, incoming))
         gr_changes_note(node, &op->key);
+    if (node->waiters.all.count > 0)
+        gr_waiters_on_write(node, &op->key, after);
     if (gone)
         gr_cache_remember(node, &op->key, &GR_RECORD_NOTHING);
     else if (GR_RULE(node, OLD_CACHE))

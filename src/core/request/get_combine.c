@@ -20,6 +20,7 @@
 //       totals. If that replica does not include the others, all read them in the second round.
 //
 // Owns: the clocks and page checksums of the answers, in the get's arena.
+#include "core/data/hll.h"
 #include "core/data/pages.h"
 #include "core/request/get.h"
 
@@ -379,6 +380,8 @@ void gr_get_show(struct gr_node *node, const struct gr_record *merged, struct gr
     result->merged = merged;
     result->value = gr_value_of(&node->scratch, merged, result->now);
     result->record = gr_counter_view(&node->scratch, merged, &counts);
+    if (merged->count > 1)
+        result->record = gr_hll_view(&node->scratch, &result->record, result->now);
     if (merged->folder == NULL)
         return;
     if (result->value.type != GR_TYPE_STRING)

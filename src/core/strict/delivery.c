@@ -80,11 +80,14 @@ void gr_delivery_add(struct gr_node *node, struct gr_term *term,
     delivery->work = gr_node_write_work(node, &write->delta);
     term->work.ns += delivery->work.ns;
     delivery->follows = proposal != NULL && proposal->follows;
-    if (proposal == NULL || !GR_RULE(node, STRICT_KEY_UNHELD))
+    if (proposal == NULL || !(proposal->is_prepared || GR_RULE(node, STRICT_KEY_UNHELD)))
         return;
     delivery->latch = gr_latch_of(node, &write->key);
-    gr_assert(!delivery->latch->is_agreeing);
+    gr_assert(proposal->is_prepared
+                  ? delivery->latch->prepared != NULL
+                  : !delivery->latch->is_agreeing && delivery->latch->prepared == NULL);
     delivery->latch->is_agreeing = true;
+    delivery->latch->is_committing = proposal->is_part;
 }
 
 static void release_key(struct gr_node *node, struct delivery *delivery)
@@ -93,7 +96,8 @@ static void release_key(struct gr_node *node, struct delivery *delivery)
     if (latch == NULL)
         return;
     delivery->latch = NULL;
-    latch->is_agreeing = false;
+    latch->is_agreeing = latch->is_committing = false;
+    latch->prepared = NULL;
     gr_replica_run(node, latch);
 }
 
@@ -290,6 +294,8 @@ struct gr_strict_state gr_delivery_state(struct gr_node *node, const struct gr_t
         delivery != NULL && delivery->write.number <= state.last;
         delivery = delivery_of(delivery->link.after))
         pending[state.pending_count++] = delivery->write;
+    if (term->commits.count > 0)
+        gr_commits_list(node, term, &state);
     return state;
 }
 

@@ -3,7 +3,8 @@
 // Safety depends only on election-1. The poll changes no row, so a node that cannot win disturbs nobody.
 //
 //   election-1  The candidate adopts the highest state among the promises, once a majority of that state's voters
-//       has promised. It asks the owners, the voters that it learns of, and finally all members.
+//       has promised. It asks the owners, the voters that it learns of, and finally all members. Only a voter's copy of
+//       a state has its commits, because no later proposal would remove them from another member.
 //   election-2  A coordinator that the candidate reaches decides whether it yields (term-6). It is asked again if its
 //       term has begun during the poll. The candidate waits until that coordinator's commands have ended. At the
 //       switchover to terms, commands under claims count too.

@@ -31,12 +31,18 @@ void gr_elector_ask(struct gr_node *node, const struct gr_term *term, uint16_t m
         (void)gr_node_send(node, member, &message);
 }
 
+// election-1.
+static bool is_better(const struct gr_strict_state *a, const struct gr_strict_state *b)
+{
+    return gr_strict_state_is_later(a, b) ||
+           (!gr_strict_state_is_later(b, a) && a->commit_count > b->commit_count);
+}
+
 static void take_promise(struct gr_node *node, struct gr_term *term, struct gr_elector *elector,
     const struct gr_strict_state *state)
 {
     elector->has_promised = true;
-    if (state == NULL || term->stage != GR_TERM_PREPARES ||
-        !gr_strict_state_is_later(state, &term->state) ||
+    if (state == NULL || term->stage != GR_TERM_PREPARES || !is_better(state, &term->state) ||
         (term->state.sequence > 0 && !GR_RULE(node, STRICT_FIRST_ADOPTED)))
         return;
     gr_arena_clear(&term->arena);

@@ -184,6 +184,8 @@ static void skip_numbers(struct gr_node *node, struct gr_term *term)
             pending[kept++] = pending[i];
     state->pending_count = kept;
     state->last = unused_number(node, term);
+    if (gr_node_uses_terms(node)) // commits-4: records may be lost
+        state->forgotten = GR_MAX(state->forgotten, gr_node_hybrid(node, 0));
     state->is_restarting = true;
     term->has_gaps = true;
 }

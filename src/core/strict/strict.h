@@ -15,6 +15,7 @@ struct gr_strict_wait {
     struct gr_list_node link;
     struct gr_list *list;
     uint64_t round, last; // It waits for that round, and for the writes up to that number.
+    uint64_t sequence;    // It also waits until a state with that number is chosen.
     bool has_locks;       // Its transaction has locked other keys (election-6).
 };
 
@@ -85,7 +86,9 @@ struct gr_proposal {
     const struct gr_key *key;
     const struct gr_record *draft; // It opens no share.
     struct gr_request_id id;
-    bool follows; // delivery-1
+    bool follows;     // delivery-1
+    bool is_part;     // of a transaction's commit
+    bool is_prepared; // It is the prepared write of its key.
     const struct gr_asker
         *later; // It is told the acknowledgements beyond a majority. It may be NULL.
 };
@@ -99,6 +102,10 @@ struct gr_span gr_term_patience(const struct gr_node *node, const struct gr_term
 // term-3. With `writes`, the command has added writes in this step.
 void gr_term_await(
     struct gr_node *node, struct gr_term *term, struct gr_strict_wait *wait, bool writes);
+
+// Waits until a new proposal is chosen, and all writes so far are settled.
+void gr_term_await_proposal(
+    struct gr_node *node, struct gr_term *term, struct gr_strict_wait *wait);
 
 // term-6. The term does not yield until the wait is cancelled. `done` is called only if it ends otherwise.
 void gr_term_hold(struct gr_term *term, struct gr_strict_wait *wait);
@@ -125,6 +132,41 @@ void gr_delivery_on_ack(
 void gr_voter_on_synced(struct gr_node *node);
 // The key is locked here, or this voter knows a write of it that its replica lacks.
 bool gr_voter_holds_key(struct gr_node *node, const struct gr_key *key);
+
+// The member with that run, or -1 if it has restarted or has never been linked.
+int gr_node_member_of_run(const struct gr_node *node, uint64_t run);
+// The commits in this node's row. There are none unless it is a voter.
+struct gr_voter_commits {
+    struct gr_commit *commit;
+    uint32_t count;
+    uint8_t position; // among the voters
+};
+struct gr_voter_commits gr_voter_commits(const struct gr_node *node, uint32_t partition);
+// A later state without that commit has been chosen.
+void gr_voter_drop_commit(struct gr_node *node, uint32_t partition, uint32_t index);
+// resolve-3. gr_resolve_look is called soon enough for that commit.
+void gr_voter_watch_commit(struct gr_node *node, const struct gr_commit *commit);
+
+// ---- commits.c ---------------------------------------------------------------------------------
+
+// Copies the prepared writes. gr_term_await_proposal must follow.
+void gr_commits_prepare(struct gr_node *node, struct gr_term *term, const struct gr_commit *commit);
+// Another record may be added.
+bool gr_commits_have_room(const struct gr_term *term);
+// Copies the record. The writes of its commit have been added in this step.
+void gr_commits_record(struct gr_node *node, struct gr_term *term, const struct gr_commit *commit);
+// NULL unless that commit has writes that still wait here.
+const struct gr_commit *gr_commits_prepared(const struct gr_term *term, struct gr_commit_id id);
+// All those writes have been added in this step.
+void gr_commits_note_applied(struct gr_term *term, struct gr_commit_id id);
+// Does nothing unless the commit has such writes.
+void gr_commits_discard(struct gr_node *node, struct gr_term *term, struct gr_commit_id id);
+// It is valid after gr_term_await_proposal. `has_locks`: the transaction has some on this node.
+enum gr_commit_outcome gr_commits_outcome(
+    const struct gr_term *term, struct gr_commit_id id, bool has_locks);
+// Writes that were prepared by that time are not settled yet.
+bool gr_commits_were_prepared(const struct gr_term *term, struct gr_instant by);
+void gr_commits_on_forget(struct gr_node *node, uint16_t peer, const struct gr_message *message);
 
 // ---- upkeep.c ----------------------------------------------------------------------------------
 

@@ -11,7 +11,7 @@
 //   term-4  The replicas that a command reads must together have all settled writes. For a strict key that is only
 //       this node's, which must also be verified and have the horizon of the patterns. That is checked at every
 //       read, because corruption resets clocks.
-//   term-5  A settled write leaves the state with the next proposal, or after TRIM_MS.
+//   term-5  A settled write or a dropped record leaves the state with the next proposal, or after GR_STRICT_TRIM_MS.
 //   term-6  The coordinator yields if it cannot serve, if a voter has promised a later epoch, or to a bid once its
 //       term is old enough. A mere preference does not count while it has locks. It takes no new commands, and ends
 //       the term when those that have begun and their locks have ended. It waits for locks at most for half of
@@ -31,7 +31,6 @@
 #include "core/data/draft.h"
 
 enum {
-    TRIM_MS = 2000,
     TRIM_AT_ONCE_BYTES = 16 << 10,
     PREFERRED_AFTER_MS = 10000,
     YIELD_LOOK_MS = 2,
@@ -109,6 +108,7 @@ void gr_term_end(struct gr_node *node, struct gr_term *term, enum gr_err err)
     while (node->sink != NULL && term->entering.first != NULL)
         gr_strict_wait_end(node, &term->entering, err);
     gr_delivery_abandon(node, term);
+    gr_commits_abandon(node, term);
     gr_arena_deinit(&term->arena);
     gr_hook_memory(term->elector, 0);
     gr_hook_memory(term, 0);
@@ -120,6 +120,7 @@ static void adopt(struct gr_node *node, struct gr_term *term)
     struct gr_strict_state *state = &term->state;
     for (uint32_t i = 0; i < state->pending_count && GR_RULE(node, STRICT_PENDING_DROPPED); i++)
         gr_delivery_add(node, term, &state->pending[i], NULL);
+    gr_commits_adopt(node, term);
     term->last = state->last;
     term->chosen = term->settled = gr_strict_state_settled(state);
     state->pending = NULL;
@@ -317,9 +318,10 @@ static bool change_voters(struct gr_node *node, struct gr_term *term)
 // term-5.
 static bool trims(struct gr_node *node, struct gr_term *term)
 {
-    if (term->trimmed == term->settled || term->writes.count > 0 || term->yields)
+    if ((term->trimmed == term->settled && !term->has_dropped) || term->writes.count > 0 ||
+        term->yields)
         return false;
-    struct gr_instant at = gr_instant_after(term->advanced, gr_span_ms(TRIM_MS));
+    struct gr_instant at = gr_instant_after(term->advanced, gr_span_ms(GR_STRICT_TRIM_MS));
     if (term->is_upkeep || term->proposed_weight > TRIM_AT_ONCE_BYTES ||
         gr_instant_reached(node->now, at))
         return true;
@@ -347,7 +349,7 @@ static void begin_round(struct gr_node *node, struct gr_term *term)
         return;
     if (term->proposes) {
         state->sequence++;
-        term->wants_proposal = false;
+        term->wants_proposal = term->has_dropped = false;
         term->stamp = gr_voter_stamp(term->epoch, state);
         state->last = term->last;
         term->trimmed = term->settled;
@@ -368,6 +370,7 @@ static enum gr_err watch_round(struct gr_node *node, struct gr_term *term)
             term->stage == GR_TERM_SERVES ? term->state.last - term->chosen : 0;
         term->round = 0;
         term->rounds_done = term->rounds;
+        term->chosen_sequence = term->state.sequence;
         term->confirmed_marks = term->round_marks;
         term->chosen = term->state.last;
         return GR_OK;
@@ -381,11 +384,12 @@ static enum gr_err watch_round(struct gr_node *node, struct gr_term *term)
     return GR_OK;
 }
 
-// term-7, restart-2. The state is chosen, and has no pending writes.
+// term-7, restart-2. The state is chosen, and has no pending writes. It is sent without its commits (election-1).
 static void tell_others(struct gr_node *node, struct gr_term *term)
 {
     struct gr_ballot ballot = {
         .kind = GR_BALLOT_PROPOSE, .epoch = term->epoch, .state = &term->state};
+
     for (uint16_t m = 0; m < term->elector_count; m++) {
         struct gr_elector *elector = &term->elector[m];
         if (!elector->has_promised || elector->is_told ||
@@ -402,6 +406,7 @@ static void tell_others(struct gr_node *node, struct gr_term *term)
 static void reply(struct gr_node *node, struct gr_term *term, struct gr_list *waits)
 {
     while (waits->first != NULL && wait_of(waits->first)->round <= term->rounds_done &&
+           wait_of(waits->first)->sequence <= term->chosen_sequence &&
            wait_of(waits->first)->last <= term->settled)
         gr_strict_wait_end(node, waits, GR_OK);
 }
@@ -441,6 +446,8 @@ static enum gr_err lead(struct gr_node *node, struct gr_term *term)
     reply(node, term, &term->writers);
     reply(node, term, &term->readers);
     gr_delivery_retire(node, term);
+    if (term->commits.count > 0)
+        gr_commits_go_on(node, term);
     if (term->stage == GR_TERM_RECOVERS && term->rounds_done > 0 && term->writes.count == 0) {
         if (term->state.is_restarting) // restart-6
             return GR_ERR_NOT_COORDINATOR;
@@ -535,8 +542,9 @@ enum gr_err gr_term_enter(struct gr_node *node, uint32_t partition,
     if (candidacy->is_urgent && is_strict)
         gr_unverified_hurry(node, partition); // election-5
     if (term != NULL && term->stage == GR_TERM_SERVES) {
-        if (is_strict && candidacy->is_urgent && !is_fit(node, term, GR_USE_STRICT))
-            (void)gr_restart_want_exchange(node, term);
+        if (is_strict && candidacy->is_urgent && !is_fit(node, term, GR_USE_STRICT) &&
+            !gr_restart_want_exchange(node, term) && !gr_term_is_covered(node, term, NULL))
+            gr_term_step_down(node, term); // The next election finds a better replica, or the loss.
         return GR_ERR_NOT_COORDINATOR;
     }
     if (!candidacy->is_urgent && !gr_election_is_fit(node, partition, candidacy->use,
@@ -615,7 +623,8 @@ bool gr_strict_fits(const struct gr_node *node, size_t weight, size_t value_byte
 
 bool gr_term_has_room(const struct gr_term *term, size_t weight)
 {
-    return term->weight == 0 || term->weight + weight <= GR_STRICT_PENDING_BYTES_MAX;
+    size_t held = term->weight + term->prepared_weight;
+    return held == 0 || held + weight <= GR_STRICT_PENDING_BYTES_MAX;
 }
 
 // `is_last`: of the writes that the proposal takes.
@@ -677,8 +686,17 @@ void gr_term_await(
     gr_assert(term->stage == GR_TERM_SERVES);
     wait->round = writes ? 0 : term->rounds + 1;
     wait->last = writes ? term->last : term->chosen;
+    wait->sequence = 0;
     start_wait(writes ? &term->writers : &term->readers, wait);
     gr_term_wake(node, term, 0);
+}
+
+void gr_term_await_proposal(struct gr_node *node, struct gr_term *term, struct gr_strict_wait *wait)
+{
+    gr_term_await(node, term, wait, false);
+    wait->last = term->last;
+    wait->sequence = term->state.sequence + 1;
+    term->wants_proposal = true;
 }
 
 struct gr_term *gr_term_of_holder(const struct gr_strict_wait *wait)

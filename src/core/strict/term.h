@@ -4,7 +4,7 @@
 
 #include "core/strict/strict.h"
 
-enum { GR_STRICT_RESEND_MS = 100 };
+enum { GR_STRICT_RESEND_MS = 100, GR_STRICT_TRIM_MS = 2000 };
 
 struct gr_strict_partition {
     struct gr_voter_row row;
@@ -25,12 +25,13 @@ struct gr_strict_partition {
 // It exists once the node has met a pattern, a voter row or a ballot.
 struct gr_strict {
     struct gr_strict_partition *partition;
-    struct gr_list answers;  // that wait for the disk (voter-2)
-    struct gr_timer timer;   // upkeep.c
-    uint32_t upkeep_terms;   // that are open
-    uint32_t exchanges;      // partitions that want one
-    struct gr_arena arena;   // of node->patterns
-    uint64_t cutoff, digest; // closing-1, for the patterns with that digest
+    struct gr_list answers;        // that wait for the disk (voter-2)
+    struct gr_timer timer;         // upkeep.c
+    struct gr_timer resolve_timer; // resolve-3
+    uint32_t upkeep_terms;         // that are open
+    uint32_t exchanges;            // partitions that want one
+    struct gr_arena arena;         // of node->patterns
+    uint64_t cutoff, digest;       // closing-1, for the patterns with that digest
 };
 
 // What a term knows of one member.
@@ -74,11 +75,12 @@ struct gr_term {
     uint64_t settled, trimmed;      // term-5; and that number in the latest proposal
     struct gr_list writes;          // delivery.c
     size_t weight, proposed_weight; // of those; of the latest proposal
-    struct gr_span work;            // gr_node_write_work of those
+    struct gr_span work;            // gr_node_write_work of those, and of the prepared ones
     struct gr_instant advanced;     // when a write last settled, or the first one was added
     uint64_t round;                 // the id of the one in flight, or 0
     uint64_t rounds, rounds_done;
-    bool proposes; // That round has a new state.
+    uint64_t chosen_sequence; // of the latest chosen state
+    bool proposes;            // That round has a new state.
     struct gr_instant round_began;
     // term-8. node->missed.marks at that time, and when the latest successful round began.
     uint32_t round_marks, confirmed_marks;
@@ -89,6 +91,11 @@ struct gr_term {
     bool yields;                 // term-6
     uint16_t successor;
     struct gr_instant yields_until;
+    // commits.c
+    struct gr_list commits;
+    size_t prepared_weight;
+    uint32_t records;
+    bool has_dropped; // a record that the latest proposal has
 };
 
 static inline void gr_strict_wake_at(struct gr_node *node, struct gr_timer *timer, int64_t at_ns)
@@ -170,6 +177,18 @@ void gr_delivery_retire(struct gr_node *node, struct gr_term *term);
 // term->state with its pending writes, in node->scratch.
 struct gr_strict_state gr_delivery_state(struct gr_node *node, const struct gr_term *term);
 void gr_delivery_abandon(struct gr_node *node, struct gr_term *term);
+
+// ---- commits.c ---------------------------------------------------------------------------------
+
+// Copies the commits of term->state, and removes them from it.
+void gr_commits_adopt(struct gr_node *node, struct gr_term *term);
+// Gives the state the commits that belong to its writes, in node->scratch.
+void gr_commits_list(
+    struct gr_node *node, const struct gr_term *term, struct gr_strict_state *state);
+// After gr_delivery_retire.
+void gr_commits_go_on(struct gr_node *node, struct gr_term *term);
+// After gr_delivery_abandon.
+void gr_commits_abandon(struct gr_node *node, struct gr_term *term);
 
 // ---- election.c, restart.c ---------------------------------------------------------------------
 

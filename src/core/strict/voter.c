@@ -29,7 +29,8 @@ struct gr_strict_partition *gr_strict_of(struct gr_node *node, uint32_t partitio
     gr_assert(partition < node->ring->partitions);
     if (node->strict == NULL) {
         struct gr_strict *strict = node->strict = gr_hook_memory(NULL, sizeof *strict);
-        *strict = (struct gr_strict){.timer.kind = GR_TIMER_UPKEEP};
+        *strict = (struct gr_strict){
+            .timer.kind = GR_TIMER_UPKEEP, .resolve_timer.kind = GR_TIMER_RESOLVE};
         strict->partition =
             gr_hook_memory(NULL, node->ring->partitions * sizeof *strict->partition);
         for (uint32_t p = 0; p < node->ring->partitions; p++)
@@ -59,17 +60,63 @@ struct gr_strict_state gr_strict_state_copy(
             gr_key_copy(arena, &state->pending[i].key),
             gr_record_copy(arena, &state->pending[i].delta, false)};
     copy.pending = write;
+    struct gr_commit *commit = state->commit_count == 0
+                                   ? NULL
+                                   : gr_arena_array(arena, struct gr_commit, state->commit_count);
+    for (uint32_t i = 0; i < state->commit_count; i++)
+        commit[i] = gr_commit_copy(arena, &state->commit[i]);
+    copy.commit = commit;
     return copy;
+}
+
+void gr_voter_watch_commit(struct gr_node *node, const struct gr_commit *commit)
+{
+    int64_t failover_ns = node->config.failover_timeout.ns;
+    gr_strict_wake_at(node, &node->strict->resolve_timer,
+        node->now.ns + (commit->write_count > 0 ? failover_ns / 4 : 2 * failover_ns));
+}
+
+// Both states have their commits in the same order.
+static void carry_times(
+    struct gr_node *node, const struct gr_strict_state *from, struct gr_strict_state *to)
+{
+    for (uint32_t i = 0, next = 0; i < to->commit_count; i++) {
+        struct gr_commit *commit = (struct gr_commit *)&to->commit[i];
+        uint32_t k = next;
+        while (k < from->commit_count && !gr_commit_id_equal(from->commit[k].id, commit->id))
+            k++;
+        bool is_new = k == from->commit_count;
+        commit->accepted = is_new ? node->now : from->commit[k].accepted;
+        commit->retry_at.ns = is_new ? 0 : from->commit[k].retry_at.ns;
+        next = is_new ? next : k + 1;
+        gr_voter_watch_commit(node, commit);
+    }
 }
 
 static void keep_state(
     struct gr_node *node, struct gr_strict_partition *at, const struct gr_strict_state *state)
 {
-    node->memory -= at->arena.bytes;
+    struct gr_arena arena = {0};
+    struct gr_strict_state copy = gr_strict_state_copy(&arena, state);
+    carry_times(node, &at->row.state, &copy);
+    node->memory += arena.bytes - at->arena.bytes;
     gr_arena_deinit(&at->arena);
-    at->row.state = gr_strict_state_copy(&at->arena, state);
-    node->memory += at->arena.bytes;
+    at->arena = arena;
+    at->row.state = copy;
     at->accepted = node->now;
+}
+
+void gr_voter_drop_commit(struct gr_node *node, uint32_t partition, uint32_t index)
+{
+    struct gr_strict_partition *at = gr_strict_of(node, partition);
+    struct gr_strict_state state = at->row.state;
+    gr_assert(index < state.commit_count);
+    struct gr_commit *commit =
+        gr_arena_array(&node->scratch, struct gr_commit, --state.commit_count);
+    for (uint32_t i = 0; i < state.commit_count; i++)
+        commit[i] = state.commit[i < index ? i : i + 1];
+    state.commit = commit;
+    keep_state(node, at, &state);
 }
 
 gr_term_stamp gr_voter_stamp(struct gr_epoch epoch, const struct gr_strict_state *state)
@@ -99,8 +146,30 @@ bool gr_voter_holds_key(struct gr_node *node, const struct gr_key *key)
             !gr_clock_has(&node->partition[partition].clock,
                 &(struct gr_dot){GR_STRICT_ACTOR, state->pending[i].number}))
             return true;
+    for (uint32_t i = 0; i < state->commit_count; i++)
+        for (uint32_t k = 0; k < state->commit[i].write_count; k++)
+            if (gr_key_equal(&state->commit[i].write[k].key, key))
+                return true;
     const struct gr_latch *latch = gr_latch_find(node, key);
     return latch != NULL && gr_latch_is_taken(latch);
+}
+
+struct gr_voter_commits gr_voter_commits(const struct gr_node *node, uint32_t partition)
+{
+    if (node->strict == NULL)
+        return (struct gr_voter_commits){0};
+    const struct gr_strict_state *state = &node->strict->partition[partition].row.state;
+    const struct gr_voter_id *own =
+        state->commit_count == 0
+            ? NULL
+            : gr_strict_state_find(state, node->ring->member[node->config.self].id);
+    if (own == NULL)
+        return (struct gr_voter_commits){0};
+    uint8_t position = 0;
+    while (position < state->voters.count && state->voters.voter[position].member != own->member)
+        position++;
+    return (struct gr_voter_commits){
+        (struct gr_commit *)state->commit, state->commit_count, position};
 }
 
 static void write_row(struct gr_node *node, uint32_t partition)
@@ -123,7 +192,7 @@ void gr_node_load_voter(struct gr_node *node, uint32_t partition, const struct g
     at->is_corrupt = row == NULL;
     if (row == NULL)
         return;
-    at->row = *row;
+    at->row = (struct gr_voter_row){.id = row->id, .promised = row->promised};
     keep_state(node, at, &row->state);
     update_stamp(node, partition);
 }
@@ -141,12 +210,17 @@ void gr_voter_forget(struct gr_node *node, uint32_t partition)
 
 // ---- answers -----------------------------------------------------------------------------------
 
-int gr_epoch_member(const struct gr_node *node, struct gr_epoch epoch)
+int gr_node_member_of_run(const struct gr_node *node, uint64_t run)
 {
-    for (uint16_t m = 0; m < node->ring->member_count && epoch.number > 0; m++)
-        if (epoch.run == (m == node->config.self ? node->config.run : node->peer[m].run))
+    for (uint16_t m = 0; m < node->ring->member_count; m++)
+        if (run == (m == node->config.self ? node->config.run : node->peer[m].run))
             return m;
     return -1;
+}
+
+int gr_epoch_member(const struct gr_node *node, struct gr_epoch epoch)
+{
+    return epoch.number > 0 ? gr_node_member_of_run(node, epoch.run) : -1;
 }
 
 static uint64_t highest_in(const struct gr_clock *clock)
@@ -306,6 +380,7 @@ void gr_voter_deinit(struct gr_node *node)
         gr_arena_deinit(&strict->partition[p].arena);
     }
     gr_timer_stop(&node->timers, &strict->timer);
+    gr_timer_stop(&node->timers, &strict->resolve_timer);
     gr_arena_deinit(&strict->arena);
     gr_hook_memory(strict->partition, 0);
     node->strict = gr_hook_memory(strict, 0);

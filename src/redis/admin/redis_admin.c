@@ -224,10 +224,10 @@ void gr_redis_print_client(struct gr_writer *to, const struct gr_redis *client, 
         " flags=%s%s db=%d sub=%u psub=%u ssub=%u multi=%d qbuf=%zu qbuf-free=%zu argv-mem=0 multi-mem=0 "
         "rbs=0 rbp=0 obl=%zu oll=0 omem=0 tot-mem=%zu events=%s cmd=%s",
         is_subscriber ? "P" : "",
-        client->waiting != NULL ? "b"
-        : client->batch.open    ? "x"
-        : is_subscriber         ? ""
-                                : "N",
+        gr_redis_is_blocked(client) ? "b"
+        : client->batch.open        ? "x"
+        : is_subscriber             ? ""
+                                    : "N",
         client->database == GR_DATABASE_NAMED ? -1 : (int)client->database,
         subscriptions[GR_TOPIC_CHANNEL].count, subscriptions[GR_TOPIC_PATTERN].count,
         subscriptions[GR_TOPIC_SHARD].count,

@@ -40,6 +40,7 @@ static void reply_flags(const struct gr_resp *resp, const struct gr_redis_spec *
     add(&words, spec->flags & GR_REDIS_READ, "readonly");
     add(&words, spec->flags & GR_REDIS_ADMIN, "admin");
     add(&words, spec->flags & GR_REDIS_PUBSUB, "pubsub");
+    add(&words, gr_redis_categories(spec) & GR_REDIS_BLOCKS, "blocking");
     add(&words, spec->flags & GR_REDIS_LOADING, "loading");
     add(&words, spec->flags & GR_REDIS_LOADING, "stale");
     add(&words, spec->flags & GR_REDIS_FAST, "fast");
@@ -50,10 +51,10 @@ static void reply_flags(const struct gr_resp *resp, const struct gr_redis_spec *
 const struct gr_redis_category gr_redis_category_list[GR_REDIS_CATEGORIES] = {
     {"@keyspace", GR_REDIS_KEYSPACE}, {"@read", GR_REDIS_READ}, {"@write", GR_REDIS_WRITE},
     {"@set", GR_REDIS_SET}, {"@sortedset", GR_REDIS_ZSET}, {"@list", GR_REDIS_LIST},
-    {"@hash", GR_REDIS_HASH}, {"@string", GR_REDIS_STRING}, {"@bitmap", GR_REDIS_EMPTY},
-    {"@hyperloglog", GR_REDIS_EMPTY}, {"@geo", GR_REDIS_EMPTY}, {"@stream", GR_REDIS_EMPTY},
+    {"@hash", GR_REDIS_HASH}, {"@string", GR_REDIS_STRING}, {"@bitmap", GR_REDIS_BITMAP},
+    {"@hyperloglog", GR_REDIS_HLL}, {"@geo", GR_REDIS_EMPTY}, {"@stream", GR_REDIS_EMPTY},
     {"@pubsub", GR_REDIS_PUBSUB}, {"@admin", GR_REDIS_ADMIN}, {"@fast", GR_REDIS_FAST},
-    {"@slow", GR_REDIS_SLOW}, {"@blocking", GR_REDIS_EMPTY}, {"@dangerous", GR_REDIS_DANGEROUS},
+    {"@slow", GR_REDIS_SLOW}, {"@blocking", GR_REDIS_BLOCKS}, {"@dangerous", GR_REDIS_DANGEROUS},
     {"@connection", GR_REDIS_CONNECTION}, {"@transaction", GR_REDIS_TRANSACTION},
     {"@scripting", GR_REDIS_SCRIPT}};
 
@@ -69,8 +70,11 @@ uint32_t gr_redis_categories(const struct gr_redis_spec *spec)
 {
     uint32_t flags = spec->flags;
     if ((flags & (GR_REDIS_READ | GR_REDIS_WRITE)) &&
-        !(flags & (GR_REDIS_KEYSPACE | GR_REDIS_COLLECTION | GR_REDIS_ANY_TYPE)))
+        !(flags & (GR_REDIS_KEYSPACE | GR_REDIS_COLLECTION | GR_REDIS_ANY_TYPE | GR_REDIS_BITMAP |
+                      GR_REDIS_HLL)))
         flags |= GR_REDIS_STRING;
+    if (!(flags & GR_REDIS_WRITE))
+        flags &= ~(uint32_t)GR_REDIS_BLOCKS;
     if (flags & GR_REDIS_ADMIN)
         flags |= GR_REDIS_DANGEROUS;
     return flags & GR_REDIS_FAST ? flags : flags | GR_REDIS_SLOW;
@@ -230,7 +234,8 @@ GR_REDIS_RUN(command_list)
 bool gr_redis_places(const struct gr_redis_spec *spec, const struct gr_bytes *word, uint32_t words,
     struct gr_redis_places *ret)
 {
-    uint32_t last = spec->last > 0 ? (uint32_t)spec->last : words - 1;
+    uint32_t last =
+        spec->last > 0 ? (uint32_t)spec->last : words - (uint32_t)GR_MAX(-spec->last, 1);
     uint32_t first = spec->counted > 0 ? spec->counted + 1u : (uint32_t)spec->first;
     uint32_t step = (uint32_t)GR_MAX(spec->step, 1);
     int64_t count = first == 0 ? 0 : (last - first) / step + 1;

@@ -190,6 +190,8 @@ static const char *group_of(const struct gr_redis_spec *spec)
         return spec->flags & GR_REDIS_SCRIPT ? "scripting" : "transactions";
     if (spec->flags & GR_REDIS_KEYSPACE)
         return "generic";
+    if (spec->flags & (GR_REDIS_BITMAP | GR_REDIS_HLL))
+        return spec->flags & GR_REDIS_BITMAP ? "bitmap" : "hyperloglog";
     return spec->flags & (GR_REDIS_READ | GR_REDIS_WRITE) ? gr_redis_type_name(gr_redis_type(spec))
                                                           : "server";
 }

@@ -79,7 +79,7 @@ bool gr_redis_host_serves(const struct gr_redis_host *host)
 
 static void count_blocked(void *arg, struct gr_redis *client)
 {
-    *(uint32_t *)arg += client->waiting != NULL;
+    *(uint32_t *)arg += gr_redis_is_blocked(client);
 }
 
 static const char *list_refusing(const struct reading *reading, const struct gr_node *node)

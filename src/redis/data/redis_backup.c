@@ -10,6 +10,7 @@
 #include <inttypes.h>
 #include <stdlib.h>
 
+#include "core/data/hll.h"
 #include "core/data/pages.h"
 #include "core/data/score.h"
 #include "core/moves.h"
@@ -51,11 +52,12 @@ static bool set_key(struct gr_redis_command *cmd, struct gr_bytes bucket, struct
 
 // ---- GR.DUMP ---------------------------------------------------------------------------------
 
-static void add_siblings(
-    struct gr_arena *arena, const struct gr_record *record, struct gr_backup_entry *entry)
+static void add_siblings(struct gr_arena *arena, const struct gr_record *record, struct gr_wall now,
+    struct gr_backup_entry *entry)
 {
     bool is_counter;
     struct gr_record view = gr_counter_view(arena, record, &is_counter);
+    view = gr_hll_view(arena, &view, now);
     const struct gr_sibling **value = gr_arena_array(arena, const struct gr_sibling *, view.count);
     entry->count = gr_record_values(&view, (struct gr_wall){0}, value);
     struct gr_sibling *sibling = gr_arena_array(arena, struct gr_sibling, entry->count);
@@ -63,7 +65,8 @@ static void add_siblings(
         const struct gr_sibling *stored =
             is_counter ? NULL : gr_record_find(record, &value[i]->dot);
         sibling[i] = *value[i];
-        sibling[i].has_metadata = stored != NULL && stored->has_metadata;
+        sibling[i].has_metadata =
+            stored != NULL && stored->has_metadata && stored->value.data == value[i]->value.data;
         if (sibling[i].has_metadata)
             sibling[i].value = stored->value;
     }
@@ -85,7 +88,7 @@ static struct gr_backup_entry entry_of(struct gr_arena *arena, const struct gr_k
         entry.origin.time = gr_record_time_max(record);
         entry.expires = value.expires;
     } else if (value.type == GR_TYPE_STRING || record->folder == NULL) {
-        add_siblings(arena, record, &entry);
+        add_siblings(arena, record, now, &entry);
     }
     if (gr_backup_entry_is_expired(&entry, now))
         entry = (struct gr_backup_entry){.bucket = key->bucket, .key = key->key};
@@ -261,13 +264,15 @@ GR_REDIS_TAKE(gr_dump_moves)
     const struct gr_node *node = session->host.node(session->host.host);
     struct gr_resp resp = gr_redis_reply(session, cmd);
     size_t movers = 0;
-    gr_resp_map(&resp, 8);
+    gr_resp_map(&resp, 10);
     gr_resp_entry_integer(
         &resp, "run", node == NULL ? 0 : (int64_t)(gr_node_config(node)->run >> 1));
     gr_resp_entry_integer(&resp, "position", (int64_t)view->end);
     gr_resp_entry_integer(&resp, "gap", view->has_gap);
     gr_resp_entry_integer(&resp, "newest", (int64_t)view->newest);
     gr_resp_entry_integer(&resp, "oldest", (int64_t)view->oldest);
+    gr_resp_entry_integer(&resp, "commits", (int64_t)view->commits);
+    gr_resp_entry_integer(&resp, "prepared-ms", view->prepared_ms);
     gr_resp_entry_integer(&resp, "heard-ms", view->heard_ms);
     for (uint16_t member = 0; member < ring->member_count; member++)
         movers += view->moved_ms[member] >= 0;

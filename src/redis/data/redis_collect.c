@@ -207,7 +207,10 @@ struct gr_request gr_redis_next_batch(struct gr_request *rest)
     if (rest->values != NULL)
         rest->values += count;
     batch.limit = batch.verb == GR_VERB_INSERT ? rest->scope.count : 0;
-    batch.bytes_ahead = batch.limit > 0 ? pushed_bytes(rest) : 0;
+    if (batch.limit > 0) // The sum is made once, because a list can have thousands of batches.
+        rest->bytes_ahead =
+            rest->bytes_ahead > 0 ? rest->bytes_ahead - pushed_bytes(&batch) : pushed_bytes(rest);
+    batch.bytes_ahead = batch.limit > 0 ? rest->bytes_ahead : 0;
     return batch;
 }
 

@@ -41,7 +41,7 @@ GR_REDIS_PREPARE(push)
     if (cmd->arg_count - 2 > gr_collections[GR_TYPE_LIST].elements_max &&
         !gr_redis_limits_result(session, cmd)) {
         gr_redis_fail_with(
-            cmd, &(struct gr_result){.outcome = GR_REJECTED, .err = GR_ERR_LIMIT_LIST});
+            cmd, &(struct gr_result){.outcome = GR_REJECTED, .err = GR_ERR_LIMIT_PAGED});
         return;
     }
     cmd->ask = gr_redis_push(&cmd->arena, cmd->arg + 2, cmd->arg_count - 2, is_right(cmd));

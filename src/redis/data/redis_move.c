@@ -1,4 +1,4 @@
-// Commands that write one key from others: RENAME, RENAMENX, COPY, SMOVE and the set commands that store.
+// Commands that write one key from others: RENAME, RENAMENX, COPY, MOVE, SMOVE and the set commands that store.
 //
 // Each runs in a transaction (redis_transaction.c). It reads its keys, and then makes a short list of
 // writes, which are submitted one after the other.
@@ -126,7 +126,7 @@ bool gr_redis_store_set(struct gr_redis *session, struct gr_redis_command *cmd,
     return write_next(session, cmd);
 }
 
-// ---- RENAME, RENAMENX, COPY ------------------------------------------------------------------
+// ---- RENAME, RENAMENX, COPY, MOVE ------------------------------------------------------------
 
 // False: failed.
 static bool read_both(struct gr_redis_command *cmd, bool replaces)
@@ -147,6 +147,31 @@ GR_REDIS_PREPARE(rename)
     (void)read_both(cmd, !(cmd->spec->flags & GR_REDIS_CONDITION));
 }
 
+static void read_database(
+    struct gr_redis *session, struct gr_redis_command *cmd, struct gr_bytes word, int64_t *ret)
+{
+    if (gr_redis_integer(cmd, word, ret) &&
+        (*ret < 0 || *ret >= session->host.agreed(session->host.host, GR_AGREED_DATABASES)))
+        gr_redis_fail(cmd, "ERR DB index is out of range");
+}
+
+static void set_destination(struct gr_redis_command *cmd, int64_t database, struct gr_bytes name)
+{
+    cmd->database = (uint32_t)database;
+    cmd->key[DESTINATION] = gr_key_make(gr_redis_bucket(cmd), name);
+    if (gr_key_equal(&cmd->key[SOURCE], &cmd->key[DESTINATION]))
+        gr_redis_fail(cmd, "ERR source and destination objects are the same");
+}
+
+// MOVE key database
+GR_REDIS_PREPARE(move)
+{
+    int64_t database;
+    read_database(session, cmd, cmd->arg[2], &database);
+    if (!cmd->failed && read_both(cmd, false))
+        set_destination(cmd, database, cmd->arg[1]);
+}
+
 // COPY source destination [DB number] [REPLACE]
 GR_REDIS_PREPARE(copy)
 {
@@ -157,18 +182,11 @@ GR_REDIS_PREPARE(copy)
             replaces = true;
         else if (!gr_redis_is(cmd->arg[i], "db") || ++i == cmd->arg_count)
             gr_redis_fail_syntax(cmd);
-        else if (gr_redis_integer(cmd, cmd->arg[i], &database) &&
-                 (database < 0 ||
-                     database >= session->host.agreed(session->host.host, GR_AGREED_DATABASES)))
-            gr_redis_fail(cmd, "ERR DB index is out of range");
+        else
+            read_database(session, cmd, cmd->arg[i], &database);
     }
-    if (cmd->failed || (!replaces && !gr_redis_condition(session, cmd)) ||
-        !read_both(cmd, replaces))
-        return;
-    cmd->database = (uint32_t)database;
-    cmd->key[DESTINATION] = gr_key_make(gr_redis_bucket(cmd), cmd->arg[2]);
-    if (gr_key_equal(&cmd->key[SOURCE], &cmd->key[DESTINATION]))
-        gr_redis_fail(cmd, "ERR source and destination objects are the same");
+    if (!cmd->failed && (replaces || gr_redis_condition(session, cmd)) && read_both(cmd, replaces))
+        set_destination(cmd, database, cmd->arg[2]);
 }
 
 // `text` is the value as it is shown, without its metadata.
@@ -251,10 +269,11 @@ GR_REDIS_TAKE(copy)
 GR_REDIS_CLOSE(copy)
 {
     struct gr_redis_move *move = move_of(cmd);
-    bool moves = cmd->spec->prepare == gr_redis_prepare_rename;
+    bool renames = cmd->spec->prepare == gr_redis_prepare_rename;
+    bool moves = renames || cmd->spec->prepare == gr_redis_prepare_move;
     if (move->begun)
         return write_next(session, cmd);
-    if (moves && move->type[SOURCE] == GR_TYPE_NONE)
+    if (renames && move->type[SOURCE] == GR_TYPE_NONE)
         gr_redis_fail(cmd, "ERR no such key");
     cmd->sum = move->type[SOURCE] != GR_TYPE_NONE && move->type[DESTINATION] == GR_TYPE_NONE &&
                !gr_key_equal(&cmd->key[SOURCE], &cmd->key[DESTINATION]);

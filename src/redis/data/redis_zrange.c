@@ -1,4 +1,4 @@
-// Redis commands on ranges of a sorted set: the ZRANGE, ZCOUNT, ZREMRANGEBY and ZPOP families.
+// Redis commands on ranges of a sorted set: the ZRANGE, ZRANGESTORE, ZCOUNT, ZREMRANGEBY and ZPOP families.
 //
 // Each is one section of the key (core/data/section.c), which is read, counted or popped.
 //
@@ -6,6 +6,7 @@
 // 7.0.
 //
 // Owns nothing: see redis.c.
+#include <stdlib.h>
 #include <string.h>
 
 #include "redis/data/redis_collect.h"
@@ -17,6 +18,7 @@ struct range {
     enum kind kind;
     bool reverse, with_scores;
     int64_t offset, count; // of LIMIT
+    bool stores;           // a destination precedes the key
     bool is_flipped;       // set by read_range
 };
 
@@ -51,18 +53,18 @@ static bool read_name_bound(
     return true;
 }
 
-// The range is in arg[2] and arg[3]. False: failed.
+// The range is in the two words after the key. False: failed.
 static bool read_range(struct gr_redis_command *cmd, struct range *range, struct gr_section *ret)
 {
+    const struct gr_bytes *bound = &cmd->arg[2 + range->stores];
     if (range->kind == BY_INDEX) {
         int64_t start, stop;
-        if (!gr_redis_integer(cmd, cmd->arg[2], &start) ||
-            !gr_redis_integer(cmd, cmd->arg[3], &stop))
+        if (!gr_redis_integer(cmd, bound[0], &start) || !gr_redis_integer(cmd, bound[1], &stop))
             return false;
         *ret = gr_redis_by_index(start, stop, range->reverse, &range->is_flipped);
         return true;
     }
-    struct gr_bytes min = cmd->arg[2 + range->reverse], max = cmd->arg[3 - range->reverse];
+    struct gr_bytes min = bound[range->reverse], max = bound[!range->reverse];
     *ret = gr_section_all(range->kind == BY_SCORE ? GR_ORDER_SCORE : GR_ORDER_NAME);
     ret->reverse = range->reverse;
     if (range->kind == BY_SCORE &&
@@ -98,10 +100,10 @@ static struct range range_of(const struct gr_redis_command *cmd)
 // False: failed.
 static bool read_options(struct gr_redis_command *cmd, struct range *range)
 {
-    bool is_general = strcmp(cmd->spec->name, "zrange") == 0;
-    for (uint32_t i = 4; i < cmd->arg_count && !cmd->failed; i++) {
+    bool is_general = range->stores || strcmp(cmd->spec->name, "zrange") == 0;
+    for (uint32_t i = 4 + range->stores; i < cmd->arg_count && !cmd->failed; i++) {
         struct gr_bytes word = cmd->arg[i];
-        if (gr_redis_is(word, "withscores")) {
+        if (!range->stores && gr_redis_is(word, "withscores")) {
             range->with_scores = true;
         } else if (gr_redis_is(word, "limit") && i + 2 < cmd->arg_count) {
             (void)(gr_redis_integer(cmd, cmd->arg[i + 1], &range->offset) &&
@@ -149,6 +151,65 @@ GR_REDIS_TAKE(range)
     result = gr_redis_collect(session, cmd, index, result);
     if (result != NULL)
         gr_redis_reply_items(session, cmd, result->item, result->item_count, items_of(cmd)->shown);
+}
+
+// ---- ZRANGESTORE destination source min max [BYSCORE|BYLEX] [REV] [LIMIT offset count] -------
+
+struct range_store {
+    struct gr_key destination;
+    const struct gr_item *item; // by name
+    uint32_t count;
+};
+
+GR_REDIS_PREPARE(zrangestore)
+{
+    (void)session;
+    struct range range = {.count = -1, .stores = true};
+    struct gr_section section;
+    gr_redis_keep_words(cmd);
+    if (!read_options(cmd, &range) || !read_range(cmd, &range, &section) ||
+        !gr_redis_keys(cmd, 1, 3, 1, false))
+        return;
+    *GR_REDIS_STATE(cmd, struct range_store) = (struct range_store){.destination = cmd->key[0]};
+    cmd->ask = (struct gr_request){.op = GR_OP_GET,
+        .scope = {.type = GR_TYPE_ZSET, .section = gr_section_copy(&cmd->arena, &section)}};
+    cmd->total = 1;
+    cmd->key[0] = cmd->key[1];
+}
+
+static int by_name(const void *a, const void *b)
+{
+    return gr_bytes_compare(((const struct gr_item *)a)->name, ((const struct gr_item *)b)->name);
+}
+
+GR_REDIS_TAKE(zrangestore)
+{
+    if (result->op != GR_OP_GET || !gr_redis_typed(cmd, result) ||
+        (result = gr_redis_collect(session, cmd, index, result)) == NULL)
+        return;
+    struct range_store *store = cmd->state;
+    struct gr_item *item = gr_arena_array(&cmd->page, struct gr_item, result->item_count);
+    for (uint32_t i = 0; i < result->item_count; i++)
+        item[i] = (struct gr_item){gr_arena_copy(&cmd->page, result->item[i].name),
+            gr_rank_join(&cmd->page, result->item[i].rank, gr_bytes(NULL, 0)), 0};
+    if (result->item_count > 1)
+        qsort(item, result->item_count, sizeof *item, by_name);
+    store->item = item;
+    store->count = result->item_count;
+}
+
+GR_REDIS_CLOSE(zrangestore)
+{
+    if (cmd->ask.op != GR_OP_GET) // redis_move.c has taken over the state
+        return gr_redis_store_set(session, cmd, NULL, NULL, NULL, 0);
+    const struct range_store *store = cmd->state;
+    struct gr_bytes *name = gr_arena_array(&cmd->page, struct gr_bytes, store->count);
+    struct gr_bytes *score = gr_arena_array(&cmd->page, struct gr_bytes, store->count);
+    for (uint32_t i = 0; i < store->count; i++) {
+        name[i] = store->item[i].name;
+        score[i] = store->item[i].value;
+    }
+    return gr_redis_store_set(session, cmd, &store->destination, name, score, store->count);
 }
 
 // ---- ZCOUNT, ZLEXCOUNT, ZREMRANGEBYRANK, ZREMRANGEBYSCORE, ZREMRANGEBYLEX --------------------

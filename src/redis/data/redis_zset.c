@@ -258,10 +258,16 @@ GR_REDIS_TAKE(scores)
     }
 }
 
-// ZRANK key member
+// ZRANK key member [WITHSCORE]
 GR_REDIS_PREPARE(zrank)
 {
     (void)session;
+    if (cmd->arg_count > 4)
+        gr_redis_fail_arity(cmd);
+    else if (cmd->arg_count == 4 && !gr_redis_is(cmd->arg[3], "withscore"))
+        gr_redis_fail_syntax(cmd);
+    if (cmd->failed)
+        return;
     gr_redis_keep_words(cmd);
     cmd->ask.op = GR_OP_GET;
     (void)(gr_redis_names(cmd, 3, 1) && gr_redis_key(cmd));
@@ -272,6 +278,7 @@ static void count_before(struct gr_redis_command *cmd, const struct gr_item *mem
 {
     struct gr_section section = gr_section_all(GR_ORDER_SCORE);
     struct gr_position at = {member->rank, cmd->arg[2]};
+    *GR_REDIS_STATE(cmd, uint64_t) = member->rank;
     section.start = INT64_MAX;
     if (strcmp(cmd->spec->name, "zrank") == 0)
         section.to = at;
@@ -288,15 +295,20 @@ GR_REDIS_TAKE(zrank)
     if (!gr_redis_typed(cmd, result))
         return;
     struct gr_resp resp = gr_redis_reply(session, cmd);
+    bool with_score = cmd->arg_count == 4;
     if (cmd->ask.scope.section == NULL) {
         const struct gr_item *member = gr_redis_find_item(result, &cmd->arg[2]);
         if (member != NULL)
             count_before(cmd, member);
         else
-            gr_resp_null(&resp);
+            (with_score ? gr_resp_null_array : gr_resp_null)(&resp);
         return;
     }
-    result = gr_redis_collect(session, cmd, index, result);
-    if (result != NULL)
-        gr_resp_integer(&resp, result->integer);
+    if ((result = gr_redis_collect(session, cmd, index, result)) == NULL)
+        return;
+    if (with_score)
+        gr_resp_array(&resp, 2);
+    gr_resp_integer(&resp, result->integer);
+    if (with_score)
+        gr_resp_double(&resp, gr_rank_score(*GR_REDIS_STATE(cmd, uint64_t)));
 }

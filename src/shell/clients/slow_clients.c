@@ -58,6 +58,11 @@ void gr_clients_look(struct gr_server *server)
             gr_redis_timer(client->commands);
             touch(client);
         }
+        if (!client->stream.reading && gr_redis_is_blocked(client->commands) &&
+            gr_stream_peer_closed(&client->stream)) { // redis_block-4
+            gr_redis_lose(client->commands);
+            touch(client);
+        }
         size_t unsent = gr_stream_unsent(&client->stream, output_of(client));
         if (unsent != client->unsent_last && gr_stream_held(&client->stream) > 0)
             touch(

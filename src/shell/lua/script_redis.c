@@ -270,6 +270,8 @@ void gr_box_redis(lua_State *lua)
     }
     lua_pushliteral(lua, GR_REDIS_VERSION);
     lua_setfield(lua, -2, "REDIS_VERSION");
+    lua_pushvalue(lua, -1);
+    lua_setglobal(lua, "server"); // Valkey's name
 }
 
 // ---- to RESP ---------------------------------------------------------------------------------

@@ -103,3 +103,19 @@ GR_FRAME_READ(floor_if)
 {
     m->floor_if.patterns = gr_read_u64(&in->reader);
 }
+
+GR_FRAME_WRITE(forget)
+{
+    gr_write_varint(out->writer, m->forget.partition);
+    gr_write_u64(out->writer, m->forget.id.run);
+    gr_write_u64(out->writer, m->forget.id.time);
+    gr_write_u8(out->writer, m->forget.is_known);
+}
+
+GR_FRAME_READ(forget)
+{
+    m->forget.partition = (uint32_t)gr_field_read_varint(in, GR_PARTITIONS_MAX - 1);
+    m->forget.id.run = gr_read_u64(&in->reader);
+    m->forget.id.time = gr_read_u64(&in->reader);
+    m->forget.is_known = gr_field_read_u8(in, 1);
+}

@@ -4,8 +4,10 @@
 // Owns nothing.
 #include "wire/peer/frame_command.h"
 
+#include "core/data/hll.h"
 #include "core/data/pages.h"
 #include "wire/backup/entry.h"
+#include "wire/ballot.h"
 
 enum {
     HAS_SCOPE = 1 << 0, // of both kinds of request
@@ -36,6 +38,7 @@ enum {
     KEEPS_LOCK = 1 << 0,
     CONFIRMS = 1 << 1,
     FOLLOWS = 1 << 2,
+    HAS_COMMIT = 1 << 3,
     // Added to the kind of a COMMAND
     KIND_MASK = 3,
     KIND_DEGRADED = 1 << 2,
@@ -161,7 +164,9 @@ static bool fits_verb(const struct gr_request *request)
 static void read_run(struct gr_field_in *in, struct gr_request *request)
 {
     request->op = GR_OP_UPDATE;
-    request->verb = (enum gr_verb)gr_field_read_u8(in, GR_VERB_MARK);
+    request->verb = (enum gr_verb)gr_field_read_u8(in, GR_VERB_RAISE);
+    require(in, request->verb <= GR_VERB_MARK ||
+                    (request->verb >= GR_VERB_AWAIT && in->version >= GR_SPOKEN_TERMS));
     uint8_t flags = gr_read_u8(&in->reader);
     uint8_t options = flags & HAS_OPTIONS ? gr_read_u8(&in->reader) : 0;
     require(in, (options != 0) == ((flags & HAS_OPTIONS) != 0));
@@ -203,6 +208,7 @@ static void read_run(struct gr_field_in *in, struct gr_request *request)
                                            : gr_read_block(&in->reader, GR_VALUE_BYTES_MAX);
     require(in,
         !request->has_metadata || request->verb == GR_VERB_SET || request->verb == GR_VERB_RESTORE);
+    require(in, request->verb != GR_VERB_RAISE || gr_hll_raises_are_valid(request->value));
     request->expires = read_wall(in);
     request->condition = (enum gr_expire_condition)gr_field_read_u8(in, GR_EXPIRE_XX_LT);
     request->limit = (uint32_t)gr_field_read_varint(in, UINT32_MAX);
@@ -251,6 +257,29 @@ static bool may_announce(const struct gr_command *command)
     return command->mode == GR_MODE_ORDERED || command->mode == GR_MODE_AGREED;
 }
 
+// Only the primary needs the other partitions.
+static void write_step(struct gr_field_out *out, const struct gr_command *command)
+{
+    struct gr_commit commit = *command->commit;
+    commit.other_count = command->step == GR_STEP_RECORD ? commit.other_count : 0;
+    gr_write_u8(out->writer, command->step);
+    gr_field_write_commit(out, &commit);
+}
+
+static void read_step(struct gr_field_in *in, struct gr_command *command)
+{
+    struct gr_commit *commit = gr_arena_new(in->arena, struct gr_commit);
+    command->step = gr_field_read_u8(in, GR_STEP_REVOKE);
+    *commit = gr_field_read_commit(in);
+    command->commit = commit;
+    require(in,
+        commit->write_count == 0 && (commit->other_count == 0 || command->step == GR_STEP_RECORD));
+    require(in, command->kind == GR_COMMAND_COMMIT
+                    ? command->parts > 0 && command->step <= GR_STEP_APPLY
+                    : command->parts == 0 && command->step >= GR_STEP_APPLY &&
+                          command->mode == GR_MODE_AGREED && command->is_conditional);
+}
+
 GR_FRAME_WRITE(command)
 {
     const struct gr_command *command = m->command;
@@ -272,6 +301,10 @@ GR_FRAME_WRITE(command)
         write_mode(out, command);
     if (command->kind != GR_COMMAND_RUN)
         gr_write_varint(w, command->transaction);
+    if (command->kind == GR_COMMAND_RESOLVE) {
+        write_step(out, command);
+        return;
+    }
     if (command->kind == GR_COMMAND_LOCK) {
         if (command->mode == GR_MODE_AGREED)
             gr_write_varint(w, (uint64_t)request->transaction.time.ms);
@@ -293,7 +326,10 @@ GR_FRAME_WRITE(command)
     gr_write_varint(w, request->id.number);
     if (command->kind == GR_COMMAND_COMMIT) {
         gr_write_u8(w, bit(command->keeps_lock, KEEPS_LOCK) | bit(command->confirms, CONFIRMS) |
-                           bit(command->follows, FOLLOWS));
+                           bit(command->follows, FOLLOWS) |
+                           bit(command->commit != NULL, HAS_COMMIT));
+        if (command->commit != NULL)
+            write_step(out, command);
         gr_frame_write_piece(out, m, &command->draft);
         return;
     }
@@ -349,7 +385,6 @@ GR_FRAME_READ(command)
     m->command = command;
     m->key = request->key = gr_field_read_key(in);
     uint8_t kind = gr_read_u8(&in->reader);
-    require(in, (kind & KIND_MASK) <= GR_COMMAND_COMMIT);
     command->kind = (enum gr_command_kind)(kind & KIND_MASK);
     command->degraded = kind & KIND_DEGRADED;
     command->accepts_full = kind & KIND_ACCEPTS_FULL;
@@ -368,6 +403,11 @@ GR_FRAME_READ(command)
         command->transaction = gr_read_varint(&in->reader);
         require(in, command->transaction != 0);
     }
+    if (command->kind == GR_COMMAND_RESOLVE) {
+        require(in, !(kind & KIND_HAS_TIME));
+        read_step(in, command);
+        return;
+    }
     if (command->kind == GR_COMMAND_LOCK) {
         require(in, !(kind & KIND_HAS_TIME));
         if (command->mode == GR_MODE_AGREED)
@@ -381,7 +421,9 @@ GR_FRAME_READ(command)
     request->id.number = gr_read_varint(&in->reader);
     if (command->kind == GR_COMMAND_COMMIT) {
         command->time_us = (int64_t)time;
-        uint8_t flags = gr_field_read_u8(in, KEEPS_LOCK | CONFIRMS | FOLLOWS);
+        uint8_t flags = gr_field_read_u8(in, KEEPS_LOCK | CONFIRMS | FOLLOWS | HAS_COMMIT);
+        if (flags & HAS_COMMIT)
+            read_step(in, command);
         command->follows = flags & FOLLOWS;
         command->keeps_lock = flags & KEEPS_LOCK;
         command->confirms = flags & CONFIRMS;
@@ -394,6 +436,18 @@ GR_FRAME_READ(command)
     request->announces = may_announce(command) && gr_field_read_u8(in, 1);
     read_run(in, request);
     command->replica = read_replica(in);
+}
+
+GR_FRAME_WRITE(wake)
+{
+    gr_write_u64(out->writer, m->wake.key_hash);
+    gr_write_varint(out->writer, m->wake.elements);
+}
+
+GR_FRAME_READ(wake)
+{
+    m->wake.key_hash = gr_read_u64(&in->reader);
+    m->wake.elements = (uint32_t)gr_field_read_varint(in, UINT32_MAX);
 }
 
 // ---- MATCH and MATCHED -----------------------------------------------------------------------

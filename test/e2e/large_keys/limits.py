@@ -2,10 +2,10 @@
 from typing import Any
 
 from lib import Cases
-from paged import LIST_MAX, PAGED_ABOVE, addition, broken_links, name, names
+from paged import LIST_MAX, PAGED_ABOVE, WRITE_MAX, addition, broken_links, name, names
 from racing import Client, clients_of
 
-LIST_ERROR = "a list is limited to 120,000 elements"
+LIST_ERROR = "list is limited to 1,200,000 elements"
 PUSH_AND_TRIM = "local n = redis.call('LPUSH', KEYS[1], ARGV[1]) redis.call('LTRIM', KEYS[1], 0, ARGV[2]) return n"
 MOVE = """
     local jobs = redis.call('LRANGE', KEYS[1], 0, -1)
@@ -32,7 +32,9 @@ def capped_log(cases: Cases, cluster: Any) -> None:
 def full_list(cases: Cases, cluster: Any) -> None:
     with clients_of(cluster, (1, 2, 3)) as clients:
         client = clients[0]
-        client.pipeline([addition("list", "queue", range(LIST_MAX)), addition("list", "delayed", range(3))])
+        for first in range(0, LIST_MAX, WRITE_MAX):
+            client.call(*addition("list", "queue", range(first, first + WRITE_MAX)))
+        client.call(*addition("list", "delayed", range(3)))
         attempts: dict[str, list[tuple[Any, ...]]] = {
             "a command": [("RPUSH", "queue", "more")],
             "a script": [("EVAL", MOVE, 2, "delayed", "queue")],

@@ -37,6 +37,8 @@ tests:
       - {series: 'gramme_max_age_seconds{job="gramme",instance="good"}', values: 5x120}
       - {series: 'gramme_replication_lag_unknown_partitions{job="gramme",instance="bad"}', values: 9x120}
       - {series: 'gramme_replication_lag_unknown_partitions{job="gramme",instance="good"}', values: 0x60 9x60}
+      - {series: 'gramme_prepared_writes_waiting{job="gramme",instance="bad"}', values: 2x120}
+      - {series: 'gramme_prepared_writes_waiting{job="gramme",instance="good"}', values: 0x89 2x31}
       - {series: 'gramme_hint_oldest_age_seconds{job="gramme",instance="bad"}', values: 0+60x120}
       - {series: 'gramme_hint_oldest_age_seconds{job="gramme",instance="good"}', values: 5x120}
       - {series: 'gramme_hints_refused_total{job="gramme",instance="bad"}', values: 0+1x120}
@@ -146,6 +148,11 @@ tests:
         exp_alerts:
           - exp_labels: {job: gramme, instance: bad, severity: warning}
             exp_annotations: {summary: "bad cannot measure its replication lag."}
+      - eval_time: 90m
+        alertname: GrammeTransactionsWaiting
+        exp_alerts:
+          - exp_labels: {job: gramme, instance: bad, severity: critical}
+            exp_annotations: {summary: "bad has prepared writes whose outcome is unknown."}
       - eval_time: 90m
         alertname: GrammeHintsOld
         exp_alerts:
