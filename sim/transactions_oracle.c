@@ -29,7 +29,6 @@
 //       includes what all of them had stored when it was sent. `conditional = available` gives that up.
 //
 // Rule 3 excuses an increment whose last copy a fault has destroyed (copies-1).
-#include "core/strict/strict.h"
 #include "sim/world.h"
 
 static int number_of(const struct sim *sim, const struct sim_tx_op *op)
@@ -107,17 +106,21 @@ static bool has_prepared_write(
 }
 
 // A voter has a prepared write of that operation's commit.
-static bool is_prepared(const struct sim *sim, const struct sim_tx_op *op)
+static bool is_prepared(struct sim *sim, const struct sim_tx_op *op)
 {
+    struct gr_arena arena = {0};
+    bool is_found = false;
     for (int n = 0; n < sim->node_count; n++) {
-        for (uint32_t p = 0; p < sim->ring.partitions && sim->node[n].node != NULL; p++) {
-            struct gr_voter_commits row = gr_voter_commits(sim->node[n].node, p);
-            for (uint32_t c = 0; c < row.count; c++)
-                if (has_prepared_write(sim, op, &row.commit[c]))
-                    return true;
+        for (int key = 0; key < SIM_TX_KEYS && sim->node[n].store != 0; key++) {
+            struct gr_voter_row row = {0};
+            uint32_t partition = gr_ring_partition(&sim->ring, sim->transactions.key[key].slot);
+            (void)sim_disk_read_voter(&sim->node[n].disk, partition, &arena, &row);
+            for (uint32_t i = 0; i < row.state.commit_count; i++)
+                is_found |= has_prepared_write(sim, op, &row.state.commit[i]);
         }
     }
-    return false;
+    gr_arena_deinit(&arena);
+    return is_found;
 }
 
 // transactions_oracle-4.

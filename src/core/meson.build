@@ -204,6 +204,7 @@ gr_core_sources = files(
     'strict/term.c',
     'strict/upkeep.c',
     'strict/voter.c',
+    'strict/weight.c',
     'suspicion.c',
     'throttle.c',
     'view.c',

@@ -418,7 +418,8 @@ bool gr_redis_wants_input(const struct gr_redis *session)
 {
     if (session->ending || session->input_ended || session->login.hashing != NULL)
         return false;
-    return !has_backlog(session) || unread(session).size < GR_REDIS_INPUT_SLACK;
+    return !has_backlog(session) || unread(session).size < GR_REDIS_INPUT_SLACK ||
+           gr_redis_block_has_waited(session); // redis_block-4
 }
 
 bool gr_redis_awaits_reader(const struct gr_redis *session)

@@ -587,6 +587,7 @@ void gr_clients_deinit(struct gr_server *server);
 // A REPLY or an ACKED effect.
 void gr_clients_result(struct gr_server *server, const struct gr_result *result);
 void gr_clients_ordered(struct gr_server *server, uint64_t ticket);
+void gr_clients_offer(struct gr_server *server, uint64_t key_hash, uint32_t elements);
 void gr_clients_acked(struct gr_server *server, uint64_t ticket, uint8_t acks, uint8_t durable);
 // True if sessions have more to send at once, or there is something to step.
 bool gr_clients_flush(struct gr_server *server);

@@ -88,7 +88,7 @@ static void emit(void *host, const struct gr_effect *effect)
         gr_clients_ordered(server, effect->ticket);
         return;
     case GR_EFFECT_WAKE:
-        gr_redis_wake(&server->clients.shared, effect->ticket, effect->limit);
+        gr_clients_offer(server, effect->ticket, effect->limit);
         return;
     case GR_EFFECT_HOLDS:
         gr_roster_holds(server, effect->holds);

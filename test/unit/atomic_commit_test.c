@@ -179,6 +179,8 @@ static void lets_plain_commands_pass_a_prepared_key(void)
     crash(B);
     trio_pass(RESOLVED_MS);
     trio_check(gr_node_stats(trio_node(C)).prepared_waiting == 1, "the metric shows the write");
+    trio_check(strstr(trio_ask(C, "GR.DUMP MOVES 0"), "prepared-ms 50") != nullptr,
+        "a backup sees its age");
     trio_expect(C, "SET other 1", "OK");
     trio_check(trio_ask(C, "GET to")[0] != '-', "a plain read is answered");
     trio_check(trio_ask(C, "SETNX to 1")[0] == '-', "a conditional write fails");
@@ -187,6 +189,8 @@ static void lets_plain_commands_pass_a_prepared_key(void)
     trio_pass(FORGOTTEN_MS);
     trio_everywhere("MGET from to", "[7 13]");
     trio_check(gr_node_stats(trio_node(C)).prepared_waiting == 0, "no write waits any more");
+    trio_check(strstr(trio_ask(C, "GR.DUMP MOVES 0"), "prepared-ms -1") != nullptr,
+        "a backup need not wait");
 }
 
 // strict_request-2.
@@ -203,6 +207,29 @@ static void makes_a_strict_read_wait(void)
     trio_expect(B, "", "OK");
 }
 
+// classes-4.
+static void refuses_a_transfer_without_a_majority(void)
+{
+    trio_anew_with(2);
+    trio_cut(A);
+    trio_begin(B, "MULTI\r\nINCR views\r\nINCR clicks\r\nEXEC");
+    trio_check(
+        strcmp(trio_replies(B, 4), "OK QUEUED QUEUED [1 1]") == 0, "two increments are merged");
+    trio_begin(B, "MULTI\r\nDECR from\r\nINCR to\r\nEXEC");
+    const char *replies = trio_replies(B, 4);
+    trio_check(strcmp(replies, "OK QUEUED QUEUED -TRYAGAIN") == 0, replies);
+    trio_mend();
+    trio_everywhere("MGET from to", "[nil nil]");
+}
+
+// A node that uses no terms has no voter rows.
+static void lists_no_commits_without_terms(void)
+{
+    trio_skip_terms();
+    trio_check(
+        strstr(trio_ask(B, "GR.DUMP MOVES 0"), "prepared-ms -1") != nullptr, "nothing is prepared");
+}
+
 int main(void)
 {
     static const struct trio_story story[] = {
@@ -217,6 +244,8 @@ int main(void)
             {}},
         {"plain commands pass a prepared key", lets_plain_commands_pass_a_prepared_key, 2, {}},
         {"a strict read waits for a transaction", makes_a_strict_read_wait, 2, {}},
+        {"a transfer needs a majority", refuses_a_transfer_without_a_majority, 2, {}},
+        {"a node without terms has no commits", lists_no_commits_without_terms, 2, {}},
     };
     return trio_tell(story, GR_COUNT(story));
 }

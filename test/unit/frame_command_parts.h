@@ -148,6 +148,24 @@ static inline void add_step(struct gr_random *random, struct gr_arena *arena,
     command->commit = commit;
 }
 
+static inline void add_term(
+    struct gr_random *random, struct gr_arena *arena, struct gr_command *command)
+{
+    bool is_strict = command->mode == GR_MODE_STRICT;
+    command->is_conditional = is_strict || (command->mode == GR_MODE_AGREED && some_flag(random));
+    command->stamp = some_flag(random) ? gr_random_next(random) : 0;
+    command->is_preferred = some_flag(random);
+    command->avoided = (uint8_t)gr_random_below(random, UINT8_MAX + 1);
+    command->is_urgent = some_flag(random);
+    command->peeks = command->is_conditional &&
+                     command->kind == (is_strict ? GR_COMMAND_LOCK : GR_COMMAND_RUN) &&
+                     some_flag(random);
+    command->is_put = command->kind == GR_COMMAND_RUN && some_flag(random);
+    if (command->is_put)
+        command->request.context = some_context(random, arena);
+    command->parts = command->mode >= GR_MODE_AGREED ? (uint32_t)some_u64(random) : 0;
+}
+
 static inline const struct gr_command *some_command(
     struct gr_random *random, struct gr_arena *arena, struct gr_key key)
 {
@@ -172,22 +190,8 @@ static inline const struct gr_command *some_command(
     command->fails_over = some_flag(random);
     command->insists = some_flag(random);
     command->mode = (enum gr_command_mode)gr_random_below(random, GR_MODE_STRICT + 1);
-    if (command->mode != GR_MODE_CLAIM) {
-        bool is_strict = command->mode == GR_MODE_STRICT;
-        command->is_conditional =
-            is_strict || (command->mode == GR_MODE_AGREED && some_flag(random));
-        command->stamp = some_flag(random) ? gr_random_next(random) : 0;
-        command->is_preferred = some_flag(random);
-        command->avoided = (uint8_t)gr_random_below(random, UINT8_MAX + 1);
-        command->is_urgent = some_flag(random);
-        command->peeks = command->is_conditional &&
-                         command->kind == (is_strict ? GR_COMMAND_LOCK : GR_COMMAND_RUN) &&
-                         some_flag(random);
-        command->is_put = command->kind == GR_COMMAND_RUN && some_flag(random);
-        if (command->is_put)
-            request->context = some_context(random, arena);
-        command->parts = command->mode >= GR_MODE_AGREED ? (uint32_t)some_u64(random) : 0;
-    }
+    if (command->mode != GR_MODE_CLAIM)
+        add_term(random, arena, command);
     if (command->kind == GR_COMMAND_COMMIT && command->mode == GR_MODE_AGREED &&
         command->is_conditional && some_flag(random)) {
         command->kind = GR_COMMAND_RESOLVE;

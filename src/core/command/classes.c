@@ -10,6 +10,8 @@
 //       update of a key that it has changed is no such step. If one of its keys lacks a majority, it restarts, and then
 //       needs one from its first step. A merged transaction is agreed where it has majorities, unless it changes one key
 //       and, in a script, makes only one change besides the TTL.
+//   classes-4  A transaction that changes several keys with both an increment and a decrement is a transfer. It is
+//       conditional, because half of it would change the sum.
 //
 // Owns: the class of a transaction.
 #include "core/command/transaction.h"
@@ -111,9 +113,13 @@ bool gr_class_note_step(
     if (d->result.written) {
         unit->changes += !updates_ttl(request);
         unit->changed = key;
-        class->is_conditional |= is_conditional || unit->has_read;
-        class->is_agreed |= class->is_conditional || (!is_first_change && !is_own) ||
-                            (request->paced && unit->changes > 1);
+        unit->has_several |= !is_first_change && !is_own;
+        unit->has_raised |= request->verb == GR_VERB_ADD && request->amount > 0;
+        unit->has_lowered |= request->verb == GR_VERB_ADD && request->amount < 0;
+        class->is_conditional |= is_conditional || unit->has_read ||
+                                 (unit->has_several && unit->has_raised && unit->has_lowered);
+        class->is_agreed |=
+            class->is_conditional || unit->has_several || (request->paced && unit->changes > 1);
     }
     unit->has_read |= is_conditional || (!updates && !is_own);
     return !class->lacks_majority || !(class->is_conditional || is_conditional);

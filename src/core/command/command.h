@@ -156,8 +156,6 @@ void gr_resolve_forget(
 void gr_resolve_timer(struct gr_node *node, struct gr_call *call);
 // resolve-3. It also counts the prepared writes that wait.
 void gr_resolve_look(struct gr_node *node);
-int64_t gr_resolve_oldest_ms(
-    struct gr_node *node); // of the prepared writes in its voter rows; -1: none
 
 // ---- doubted.c -------------------------------------------------------------------------------
 

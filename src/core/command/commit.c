@@ -320,13 +320,6 @@ bool gr_commit_go_on(struct gr_node *node, struct gr_transaction *tx)
     return true;
 }
 
-bool gr_commit_is_sent(struct gr_node *node, uint64_t id)
-{
-    const struct gr_transaction *tx = gr_call_find(node, GR_CALL_TRANSACTION, id);
-    return tx->round == GR_ROUND_RELEASE && !tx->has_scanned &&
-           (tx->dirty.count == 0 || (tx->error.err != GR_OK && !tx->wrote));
-}
-
 static bool is_unwritten(const struct gr_used_key *key)
 {
     return key->in_dirty.in || (key->write != 0 && key->outcome == GR_REJECTED);

@@ -57,6 +57,8 @@ static enum gr_err check_limits(const struct gr_node *node, const struct gr_deci
         size_t size = insert->values == NULL ? 0 : insert->values[i].size;
         if (insert->scope.name[i].size > GR_ELEMENT_NAME_BYTES_MAX)
             return GR_ERR_INVALID;
+        if (size > GR_VALUE_BYTES_MAX) // An element of a list is stored with its rank.
+            return GR_ERR_LIMIT_VALUE;
         if (insert->scope.type != GR_TYPE_ZSET && size > 0 &&
             request->values[i].size >
                 node->config.value_max + (has_final_ranks(request) ? GR_RANK_BYTES : 0))

@@ -17,6 +17,7 @@
 //
 // Owns: node->moves, and the keys in tx->moves. Limits: LOG_BYTES_MAX for the log, and for each transaction.
 #include "core/command/transaction.h"
+#include "core/strict/strict.h"
 
 enum { LEASE_MS = 600000, HOLD_MS = 1000, HOLD_INTERVAL_MS = 5000, LOG_BYTES_MAX = 16 << 20 };
 
@@ -187,6 +188,21 @@ static int64_t age_ms(const struct gr_node *node, struct gr_instant then)
     return then.ns == 0 ? -1 : (node->now.ns - then.ns) / gr_span_ms(1).ns;
 }
 
+// -1: its voter rows have no prepared write. One that was stored before the start counts from then.
+static int64_t oldest_prepared_ms(const struct gr_node *node)
+{
+    int64_t oldest_ms = -1;
+    for (uint32_t p = 0; p < node->ring->partitions; p++) {
+        struct gr_voter_commits row = gr_voter_commits(node, p);
+        for (uint32_t i = 0; i < row.count; i++) {
+            int64_t since_ns = GR_MAX(row.commit[i].accepted.ns, node->started_at.ns);
+            if (row.commit[i].write_count > 0)
+                oldest_ms = GR_MAX(oldest_ms, (node->now.ns - since_ns) / gr_span_ms(1).ns);
+        }
+    }
+    return oldest_ms;
+}
+
 void gr_moves_request(
     struct gr_node *node, const struct gr_asker *asker, const struct gr_request *request)
 {
@@ -210,7 +226,7 @@ void gr_moves_request(
         .newest = node->ids,
         .oldest = oldest_with_changes(node),
         .commits = moves->commits,
-        .prepared_ms = gr_resolve_oldest_ms(node),
+        .prepared_ms = oldest_prepared_ms(node),
         .heard_ms = age_ms(node, moves->heard_since),
         .moved_ms = moved_ms};
     for (uint64_t at = moves->end; !view.has_gap && at > request->cursor; at--) { // moves-3

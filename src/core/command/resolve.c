@@ -195,23 +195,6 @@ static void resolve_as_voter(struct gr_node *node, uint32_t partition, struct gr
     node->resolving++;
 }
 
-static int64_t age_ns_of(const struct gr_node *node, const struct gr_commit *commit)
-{
-    return node->now.ns - GR_MAX(commit->accepted.ns, node->started_at.ns);
-}
-
-int64_t gr_resolve_oldest_ms(struct gr_node *node)
-{
-    int64_t oldest_ms = -1;
-    for (uint32_t p = 0; p < node->ring->partitions; p++) {
-        struct gr_voter_commits row = gr_voter_commits(node, p);
-        for (uint32_t i = 0; i < row.count; i++)
-            if (row.commit[i].write_count > 0)
-                oldest_ms = GR_MAX(oldest_ms, age_ns_of(node, &row.commit[i]) / gr_span_ms(1).ns);
-    }
-    return oldest_ms;
-}
-
 void gr_resolve_look(struct gr_node *node)
 {
     bool may_start = node->config.service == GR_SERVICE_READY && gr_node_uses_terms(node);
@@ -220,7 +203,7 @@ void gr_resolve_look(struct gr_node *node)
         struct gr_voter_commits row = gr_voter_commits(node, p);
         for (uint32_t i = 0; i < row.count; i++) {
             struct gr_commit *commit = &row.commit[i];
-            int64_t age_ns = age_ns_of(node, commit);
+            int64_t age_ns = node->now.ns - GR_MAX(commit->accepted.ns, node->started_at.ns);
             if (age_ns >= node->config.failover_timeout.ns)
                 node->stats.prepared_waiting += commit->write_count;
             if (may_start && node->resolving < RESOLVING_MAX &&

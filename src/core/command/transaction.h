@@ -180,9 +180,10 @@ struct gr_transaction_moves {
 struct gr_unit_class {
     uint8_t number;
     bool has_read;
-    uint64_t term;                     // of its latest key
-    uint32_t changes;                  // apart from TTL updates
-    const struct gr_used_key *changed; // the key of the latest change. It is only compared.
+    bool has_several, has_raised, has_lowered; // classes-4
+    uint64_t term;                             // of its latest key
+    uint32_t changes;                          // apart from TTL updates
+    const struct gr_used_key *changed;         // the key of the latest change. It is only compared.
 };
 
 struct gr_transaction_class {

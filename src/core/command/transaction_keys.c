@@ -127,3 +127,10 @@ void gr_transaction_change(struct gr_node *node, struct gr_transaction *tx, stru
     if (!GR_RULE(node, COMMIT_EACH))
         tx->wanted = GR_MAX(tx->wanted, GR_ROUND_KEEP);
 }
+
+bool gr_commit_is_sent(struct gr_node *node, uint64_t id)
+{
+    const struct gr_transaction *tx = gr_call_find(node, GR_CALL_TRANSACTION, id);
+    return tx->round == GR_ROUND_RELEASE && !tx->has_scanned &&
+           (tx->dirty.count == 0 || (tx->error.err != GR_OK && !tx->wrote));
+}

@@ -379,7 +379,10 @@ void gr_get_show(struct gr_node *node, const struct gr_record *merged, struct gr
     bool counts;
     result->merged = merged;
     result->value = gr_value_of(&node->scratch, merged, result->now);
-    result->record = gr_counter_view(&node->scratch, merged, &counts);
+    if (merged->count == 1 && !merged->sibling->share && !merged->sibling->has_metadata)
+        result->record = (struct gr_record){merged->sibling, 1, merged->context, NULL};
+    else
+        result->record = gr_counter_view(&node->scratch, merged, &counts);
     if (merged->count > 1)
         result->record = gr_hll_view(&node->scratch, &result->record, result->now);
     if (merged->folder == NULL)

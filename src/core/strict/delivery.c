@@ -14,8 +14,6 @@
 #include "core/strict/term.h"
 
 // A frame is limited in its number of elements, siblings and dots, so each of them has a weight.
-enum { WRITE_BYTES = 64, ITEM_BYTES = 5 };
-
 struct delivery {
     struct gr_call call; // Its requester, if it has `later`, is told further acknowledgements.
     struct gr_list_node link;
@@ -34,18 +32,6 @@ struct delivery {
 static struct delivery *delivery_of(struct gr_list_node *link)
 {
     return link == NULL ? NULL : GR_CONTAINER(link, struct delivery, link);
-}
-
-size_t gr_strict_weight(const struct gr_key *key, const struct gr_record *write)
-{
-    size_t items = 0, removed_bytes = 0;
-    for (uint32_t i = 0; i < gr_record_elements(write); i++) {
-        const struct gr_record *element = &write->folder->element[i].record;
-        items += 1 + element->count + element->context.vv_count + element->context.cloud_count;
-        removed_bytes += element->count == 0 ? write->folder->element[i].name.size : 0;
-    }
-    return WRITE_BYTES + key->key.size + gr_record_value_bytes(write) + removed_bytes +
-           ITEM_BYTES * items;
 }
 
 size_t gr_strict_value_bytes(const struct gr_record *write)

@@ -10,7 +10,7 @@
 //       each whole second. The probes of a node therefore share their messages.
 //   redis_block-3  A client whose last pop had to wait begins with a probe, which costs less than an empty attempt.
 //   redis_block-4  A waiter whose connection has ended pops nothing, and no later command of that connection runs. An
-//       orderly stop closes such connections too.
+//       orderly stop closes such connections too. The end follows all input, so that is read meanwhile, up to INPUT_BYTES_MAX.
 //   redis_block-5  A failed probe leads to one attempt, whose error is the reply. A key of another type is an error only
 //       before the client has waited.
 //
@@ -23,6 +23,7 @@
 #include "redis/redis_wait.h"
 
 constexpr int64_t SECOND_NS = 1'000'000'000;
+constexpr size_t INPUT_BYTES_MAX = 16 << 20;
 
 // The waiters of one key and type.
 struct queue {
@@ -49,7 +50,7 @@ struct gr_redis_waiter {
     struct gr_redis_sample sample;
     struct gr_instant deadline;
     enum { WAITS, PROBES, ATTEMPTS } stage;
-    enum { BLOCKED, TIMES_OUT, FAILS } unblock;
+    enum { BLOCKED, TIMES_OUT, FAILS, OVERFLOWS } unblock;
     bool mute;
     bool is_due; // It may attempt a pop.
     bool needs_probe;
@@ -180,11 +181,15 @@ void gr_redis_block_end(struct gr_redis *session)
 static void reply_without_element(struct gr_redis *session, struct gr_redis_waiter *waiter)
 {
     waiter->sample.began = session->host.shared->now;
-    gr_redis_stats_count(session, &waiter->sample, GR_REDIS_SINGLE, waiter->unblock == FAILS);
+    gr_redis_stats_count(session, &waiter->sample, GR_REDIS_SINGLE, waiter->unblock >= FAILS);
     if (waiter->mute)
         return;
     if (waiter->unblock == FAILS)
         gr_redis_send_error(session, GR_PREFIX_IN_TEXT, gr_bytes_text(GR_REDIS_UNBLOCKED));
+    else if (waiter->unblock == OVERFLOWS)
+        gr_redis_send_error(session, GR_PREFIX_ERR,
+            gr_bytes_text(
+                "over 16 MiB of commands wait behind this blocking pop; send them on another connection"));
     else
         gr_resp_null_array(&(struct gr_resp){&session->output, session->resp3});
 }
@@ -307,6 +312,8 @@ bool gr_redis_block_go_on(struct gr_redis *session)
         session->ending = true;
         return finish(session);
     }
+    if (waiter->has_waited && gr_redis_unread(session) > INPUT_BYTES_MAX)
+        waiter->unblock = OVERFLOWS;
     if (waiter->has_waited && (waiter->unblock != BLOCKED || now.ns >= waiter->deadline.ns)) {
         reply_without_element(session, waiter);
         return finish(session);

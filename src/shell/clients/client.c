@@ -566,6 +566,11 @@ void gr_clients_ordered(struct gr_server *server, uint64_t ticket)
         touch(client);
 }
 
+void gr_clients_offer(struct gr_server *server, uint64_t key_hash, uint32_t elements)
+{
+    gr_redis_wake(&server->clients.shared, key_hash, elements);
+}
+
 static void take_withheld(struct gr_client *client)
 {
     struct gr_writer input = client->withheld;

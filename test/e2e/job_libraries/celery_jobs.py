@@ -2,16 +2,17 @@
 import os
 import sys
 import time
+from typing import Any
 
-import celery
-import redis
+import celery  # type: ignore[import]
+import redis  # type: ignore[import]
 
 URL = os.environ["REDIS_URL"]
 app = celery.Celery("jobs", broker=URL, backend=URL)
 
 
-@app.task(bind=True, name="job")
-def job(self, name):
+@app.task(bind=True, name="job")  # type: ignore[misc]
+def job(self: Any, name: str) -> None:
     if name.endswith("retried") and self.request.retries == 0:
         raise self.retry(countdown=1)
     time.sleep(0.1)

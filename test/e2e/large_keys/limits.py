@@ -1,7 +1,7 @@
 """Size limits apply to the result of a transaction, and stored values count before they are loaded."""
 from typing import Any
 
-from lib import Cases
+from lib import PROOF, Cases
 from paged import LIST_MAX, PAGED_ABOVE, WRITE_MAX, addition, broken_links, name, names
 from racing import Client, clients_of
 
@@ -30,24 +30,26 @@ def capped_log(cases: Cases, cluster: Any) -> None:
 
 
 def full_list(cases: Cases, cluster: Any) -> None:
+    """Filling the list takes a minute, so only the proof does it."""
+    length = LIST_MAX if PROOF else WRITE_MAX
     with clients_of(cluster, (1, 2, 3)) as clients:
         client = clients[0]
-        for first in range(0, LIST_MAX, WRITE_MAX):
+        for first in range(0, length, WRITE_MAX):
             client.call(*addition("list", "queue", range(first, first + WRITE_MAX)))
         client.call(*addition("list", "delayed", range(3)))
         attempts: dict[str, list[tuple[Any, ...]]] = {
             "a command": [("RPUSH", "queue", "more")],
             "a script": [("EVAL", MOVE, 2, "delayed", "queue")],
-            "a block": [("MULTI",), ("DEL", "delayed"), ("RPUSH", "queue", "more"), ("EXEC",)],
-            "a block with one long push": [("MULTI",), ("DEL", "delayed"),
-                                           addition("list", "other", range(LIST_MAX + 1)), ("EXEC",)]}
+            "a block": [("MULTI",), ("DEL", "delayed"), ("RPUSH", "queue", "more"), ("EXEC",)]} if PROOF else {}
+        attempts["a block with one long push"] = [
+            ("MULTI",), ("DEL", "delayed"), addition("list", "queue", range(LIST_MAX - length + 1)), ("EXEC",)]
         for what, commands in attempts.items():
             reply = client.ask_all(commands)[-1]
             cases.ok(isinstance(reply, Exception) and LIST_ERROR in str(reply),
                      f"{what} that exceeds the list limit returns the limit's error", reply)
             cases.equal(clients[1].pipeline([("LLEN", "queue"), ("LRANGE", "delayed", 0, -1)]),
-                        [LIST_MAX, names(range(3))], "a transaction that exceeds the list limit commits nothing")
-        push_and_trim(cases, clients, "queue", LIST_MAX)
+                        [length, names(range(3))], "a transaction that exceeds the list limit commits nothing")
+        push_and_trim(cases, clients, "queue", length)
 
 
 def large_fields(cases: Cases, cluster: Any) -> None:
