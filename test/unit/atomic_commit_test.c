@@ -217,7 +217,7 @@ static void refuses_a_transfer_without_a_majority(void)
         strcmp(trio_replies(B, 4), "OK QUEUED QUEUED [1 1]") == 0, "two increments are merged");
     trio_begin(B, "MULTI\r\nDECR from\r\nINCR to\r\nEXEC");
     const char *replies = trio_replies(B, 4);
-    trio_check(strcmp(replies, "OK QUEUED QUEUED -TRYAGAIN") == 0, replies);
+    trio_check(strcmp(replies, "OK QUEUED QUEUED -NOTDONE") == 0, replies);
     trio_mend();
     trio_everywhere("MGET from to", "[nil nil]");
 }

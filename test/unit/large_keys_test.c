@@ -399,6 +399,16 @@ static void counts_after_a_wrong_type(void)
     }
 }
 
+// The linker sends all checks of the size limit here. A list then holds only GR_WRITE_BYTES, and fills quickly.
+// NOLINTBEGIN(bugprone-reserved-identifier, cert-dcl37-c, cert-dcl51-cpp, readability-identifier-naming)
+typeof(gr_collection_fits) __real_gr_collection_fits, __wrap_gr_collection_fits;
+enum gr_err __wrap_gr_collection_fits(enum gr_type type, uint64_t elements, uint64_t bytes)
+{
+    uint64_t factor = type == GR_TYPE_LIST ? GR_COLLECTION_BYTES_MAX / GR_WRITE_BYTES : 1;
+    return __real_gr_collection_fits(type, elements, factor * bytes);
+}
+// NOLINTEND(bugprone-reserved-identifier, cert-dcl37-c, cert-dcl51-cpp, readability-identifier-naming)
+
 static const char large_value[1 << 20];
 // A list of such values exceeds its limit with this one, because the elements' names count too.
 enum { TOO_MANY_VALUES = GR_WRITE_BYTES / sizeof large_value };

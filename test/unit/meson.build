@@ -144,7 +144,7 @@ unit_tests = [
     ['increments', trio_dep],
     ['row_layout', trio_dep],
     ['collections', trio_dep],
-    ['large_keys', trio_dep],
+    ['large_keys', trio_dep, '-Wl,--wrap=gr_collection_fits'],
     ['large_faults', trio_dep],
     ['large_types', trio_dep],
     ['scrub', trio_dep],
@@ -169,6 +169,7 @@ foreach unit : unit_tests
         files(unit[0] + '_test.c'),
         include_directories: [inc, inc_top, inc_public],
         dependencies: [unit[1], test_hooks_dep, cmocka_dep],
+        link_args: unit.get(2, []),
         override_options: test_options,
         build_by_default: false,
     )
