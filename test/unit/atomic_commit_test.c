@@ -183,6 +183,7 @@ static void lets_plain_commands_pass_a_prepared_key(void)
         "a backup sees its age");
     trio_expect(C, "SET other 1", "OK");
     trio_check(trio_ask(C, "GET to")[0] != '-', "a plain read is answered");
+    trio_check(trio_ask(C, "PERSIST to")[0] != '-', "a merged command is answered");
     trio_check(trio_ask(C, "SETNX to 1")[0] == '-', "a conditional write fails");
     trio_drop(GR_MSG_BALLOT, false);
     trio_mend();
@@ -205,6 +206,32 @@ static void makes_a_strict_read_wait(void)
     trio_check(!has_reply(C), "the read waits for the transaction");
     trio_expect(C, "", "7");
     trio_expect(B, "", "OK");
+}
+
+// resolve-3. C misses the end of the commit.
+static void drops_an_outdated_copy(void)
+{
+    begin_transfer(GR_STEP_APPLY);
+    trio_cut(C);
+    expect_transfer("[7 13 13]");
+    trio_expect(B, "INCR to", "14");
+    trio_pass(RESOLVED_MS);
+    trio_check(commits_at(C) == 2, "the voter still has its copies");
+    trio_mend();
+    trio_pass(FORGOTTEN_MS);
+    trio_everywhere("MGET from to", "[7 14]");
+    expect_no_commits();
+}
+
+// strict_flush-2.
+static void flushes_after_a_prepared_write(void)
+{
+    trio_anew_with_partitions(16, TRIO);
+    trio_strict("*");
+    begin_until("MSET from 7 to 13", GR_STEP_APPLY);
+    trio_expect(C, "FLUSHALL", "OK");
+    trio_expect(B, "", "OK");
+    trio_everywhere("MGET from to", "[nil nil]");
 }
 
 // classes-4.
@@ -244,6 +271,8 @@ int main(void)
             {}},
         {"plain commands pass a prepared key", lets_plain_commands_pass_a_prepared_key, 2, {}},
         {"a strict read waits for a transaction", makes_a_strict_read_wait, 2, {}},
+        {"a voter drops its outdated copy of a commit", drops_an_outdated_copy, 2, {}},
+        {"a flush follows a prepared write", flushes_after_a_prepared_write, 2, {}},
         {"a transfer needs a majority", refuses_a_transfer_without_a_majority, 2, {}},
         {"a node without terms has no commits", lists_no_commits_without_terms, 2, {}},
     };

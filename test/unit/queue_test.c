@@ -81,6 +81,22 @@ static void lets_the_nodes_take_turns(void)
     trio_check(taken[A] >= 8 && taken[B] >= 8 && taken[C] >= 8, "no node starves");
 }
 
+// waiters-1, waiters-2.
+static void wakes_the_next_node(void)
+{
+    block(B, "BLPOP q 0");
+    block(C, "BLPOP q 0");
+    trio_reconnect(B);
+    trio_expect(A, "RPUSH q job", "1");
+    expect_within(C, PROMPT_MS, "[q job]");
+    block(B, "BLPOP q 1");
+    block(C, "BLPOP other 2");
+    trio_pass(10'000);
+    uint64_t before = trio_sent(GR_MSG_WAKE);
+    trio_expect(A, "RPUSH q job", "1");
+    trio_check(trio_sent(GR_MSG_WAKE) == before, "a node that has stopped asking is forgotten");
+}
+
 // waiters-1, redis_block-2.
 static void survives_a_lost_wake_up_and_a_failover(void)
 {
@@ -151,6 +167,7 @@ int main(void)
         {"the nodes take turns", lets_the_nodes_take_turns, 2, {}},
         {"a waiter survives a lost wake-up and a failover", survives_a_lost_wake_up_and_a_failover,
             2, {}},
+        {"the next node is woken if the first takes nothing", wakes_the_next_node, 2, {}},
         {"a waiter times out", times_out, 2, {}},
         {"a closed connection pops nothing", pops_nothing_for_a_closed_connection, 2, {}},
         {"a waiter gets errors", reports_errors, 2, {}},
